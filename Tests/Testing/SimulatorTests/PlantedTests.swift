@@ -11,7 +11,7 @@ struct PlantedTests {
         .oldMemory, .hastyClock, .oneDiskThread, .unconfirmedReceipt,
         .uncountedRefusal, .wrongWindow, .hastyExpiry, .staleConfiguration, .overtakingReport, .ownerByDecoder,
         .brokerByName,
-        .forgottenStandby, .forgottenSession,
+        .forgottenStandby, .forgottenSession, .unwritableOwner, .privateDeadband,
     ]
 
     @Test("Each planted bug breaks the property that must detect it", arguments: quick)

@@ -102,6 +102,10 @@ package enum PlantedBug: String, CaseIterable, Sendable {
     case forgottenStamps
     /// A gateway that starts does not know that it had a session, and so takes its loss for the first connection.
     case forgottenSession
+    /// A gateway keeps its topics while its card is not writable.
+    case unwritableOwner
+    /// A deadband compares with the last reading of its own process.
+    case privateDeadband
     /// A refusal with status 500 counts as an outage.
     case refusalAsOutage
     /// Fresh readings are sent first to a receiver that needs order.
@@ -153,6 +157,8 @@ package enum PlantedBug: String, CaseIterable, Sendable {
         case .overtakingReport, .ownerByDecoder, .brokerByName, .forgottenStamps: .sharedOnce
         case .forgottenStandby, .hastyStandby: .sharedComplete
         case .forgottenSession: .lossesAreReported
+        case .unwritableOwner: .storingGatewayReads
+        case .privateDeadband: .deadbandIsOfSite
         case .refusalAsOutage, .freshFirst: .arrivesInTime
         }
     }
@@ -207,6 +213,13 @@ package enum PlantedBug: String, CaseIterable, Sendable {
         case .forgottenStandby:
             scenario.faults = FaultSet([.sharedBroker, .crash])
             scenario.ending = .plain
+        case .unwritableOwner, .privateDeadband:
+            scenario.faults = FaultSet([
+                .sharedBroker, .stamps, self == .privateDeadband ? .gracefulStop : .readOnlyDisk,
+            ])
+            scenario.seconds = 120
+            scenario.pace = 50
+            scenario.ending = .plain
         case .hastyStandby, .forgottenStamps:
             scenario.faults = FaultSet([
                 .sharedBroker, .stamps, .massRestart, .crash, .sharedBrokerRestart, .sharedQueueLimit,
@@ -229,7 +242,7 @@ package enum PlantedBug: String, CaseIterable, Sendable {
         switch self {
         case .sameDice, .raisedIncarnation, .forgedMember, .divergingReplica, .deafMember, .lostCopies, .secretUploads,
             .chatter, .selfishSurvivor, .slowSurvivor, .hastyLeave, .forgottenKey, .strictReader, .overtakingReport,
-            .ownerByDecoder, .brokerByName, .forgottenStandby, .hastyStandby:
+            .ownerByDecoder, .brokerByName, .forgottenStandby, .hastyStandby, .unwritableOwner, .privateDeadband:
             3
         default: 1
         }

@@ -14,6 +14,8 @@ extension World {
         var contents = [[Int]](repeating: [], count: site.contents)
         for (number, message) in site.messages.enumerated() { contents[message.content].append(number) }
         checkStampedMessages(copies, site)
+        checkUnwritableOwners(site)
+        checkDeadbands(copies, site)
         for numbers in contents where failures.isEmpty {
             if site.plugin?.decides == true, site.messages[numbers[0]].stamp != nil { continue }
             let stored = numbers.reduce(0) { $0 + copies[$1].count }

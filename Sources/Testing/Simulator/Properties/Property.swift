@@ -35,6 +35,8 @@ package struct Property: Hashable, Sendable {
     static let reloadsApply = Property("reload", "a reload applies limits at once, and uploads at the next start")
     static let sharedOnce = Property("once", "a message of a shared broker is stored twice only as documented")
     static let sharedComplete = Property("shared", "a message of a shared broker is lost only as documented")
+    static let storingGatewayReads = Property("card", "a gateway that cannot store leaves its topics to one that can")
+    static let deadbandIsOfSite = Property("deadband", "a deadband drops only values near the site's newest reading")
     static let lossesAreReported = Property("loss", "a missing message lies in a reported loss or a stated window")
     static let answersOnce = Property("ticket", "every batch is acknowledged once")
 
@@ -57,7 +59,7 @@ package struct Property: Hashable, Sendable {
         logsAreNew, ownIncarnation, nothingGoesBack, strangersChangeNothing, replicasAgree, isBounded,
         boundedDuplicates, noRottenReading, startsAlways, syncedFirst, countsBalance, waitsForClock, answersOnce,
         hangsDelayNoUpload, windowsAreTrue, nothingLeaves, keysAgree, reloadsApply, sharedOnce, sharedComplete,
-        lossesAreReported,
+        storingGatewayReads, deadbandIsOfSite, lossesAreReported,
         allUploaded, membersAgree, fullyReplicated, oneUploader, trafficRests, loneSurvivor, allHeard, arrivesInTime,
     ]
 }

@@ -33,6 +33,10 @@ final class SharedSite {
         var durableAt: Int64?
         /// Its gateway was about to stop, and had no report of the message.
         var isOverdue = false
+        /// Since when its gateway had been unable to store; `nil` if it was able.
+        var unwritableSince: Int64?
+        /// `true` if a device with a `deadband` would have dropped it.
+        var isWithinDeadband: Bool = false
     }
 
     static let name = "site"

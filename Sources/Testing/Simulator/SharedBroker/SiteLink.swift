@@ -67,6 +67,9 @@ final class SiteLink {
     var takeover: Commit?
     var wakesAt: MonotonicInstant?
     var wakeNumber = 0
+    /// Since when the ring has not been writable; `nil` while it is.
+    var unwritableSince: Int64?
+    var deadbands: DeadbandDevices = DeadbandDevices()
     /// As of the last step.
     var losses = BrokerLosses()
     /// The members that it last heard to be present.

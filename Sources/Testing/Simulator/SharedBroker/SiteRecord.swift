@@ -17,6 +17,8 @@ struct SiteRecord {
     private var disturbances: [ClosedRange<Int64>] = []
     /// Commits that lasted until their process ended, as with a full ring that rejects new readings.
     private var stuckCommits: [(gateway: Int, span: ClosedRange<Int64>)] = []
+    /// When each gateway first failed to store.
+    private(set) var firstUnwritableAt: [Int: Int64] = [:]
     private(set) var routeChanges: [(gateway: Int, removed: [TopicFilter], hasAdded: Bool, at: Int64)] = []
     private(set) var subscriptions: [(filters: [TopicFilter], at: Int64)] = []
     /// By message: the gateways that had a route for it, and when they received it.
@@ -50,6 +52,10 @@ struct SiteRecord {
             return connections.append(Connection(gateway: gateway, start: time, end: time))
         }
         connections[last].end = time
+    }
+
+    mutating func noteUnwritableCard(of gateway: Int, at time: Int64) {
+        firstUnwritableAt[gateway] = firstUnwritableAt[gateway] ?? time
     }
 
     mutating func noteDisturbance(_ span: ClosedRange<Int64>) { disturbances.append(span) }

@@ -96,6 +96,9 @@ extension World {
             "gateway \(gateway.index) admits \(zip(claims, decisions).map { "#\($0.payload.message) \($1)\($0.isQueued ? " queued" : "")" })"
         )
         let own = zip(claims, decisions).filter { $1 == .process }.map(\.0.payload)
+        for (claim, decision) in zip(claims, decisions) where decision != .process && !has(.privateDeadband) {
+            link.deadbands.leaveToPeer(site.messages[claim.payload.message], for: claim.payload.device)
+        }
         if link.usesStamps { link.admitted.formUnion(claims.filter { $0.stamp != nil }.map(\.payload.message)) }
         let age = Microseconds((time - site.messages[claims[0].payload.message].publishedAt) / 1000)
         let oldest = gateway.clock.isTrusted ? gateway.clock.stamp(time, jitter: 0).earlier(by: age).wall : nil
@@ -133,9 +136,14 @@ extension World {
         let entries = zip(claims, marks).map { claim, mark in
             let value = reference.newValue(at: time)
             checkCopy(claim, at: gateway, site)
-            site.copies.append(
-                SharedSite.Copy(
-                    message: claim.message, gateway: gateway.index, value: value, admittedAt: time, mark: claim.mark))
+            var copy: SharedSite.Copy = SharedSite.Copy(
+                message: claim.message, gateway: gateway.index, value: value, admittedAt: time, mark: claim.mark)
+            if let link: SiteLink = gateway.process?.site {
+                copy.unwritableSince = link.unwritableSince
+                copy.isWithinDeadband = link.deadbands.process(
+                    site.messages[claim.message], for: claim.device, now: now(gateway))
+            }
+            site.copies.append(copy)
             // The checks of sinks count by device, and expect each device at one gateway.
             let series = Series(device: DeviceID("g\(gateway.index)-\(claim.device)"), metric: "value")
             return Entry(

@@ -12,7 +12,7 @@ import SharedFeeds
 extension World {
     func openSiteLink(of gateway: SimulatedGateway) {
         guard let site, let saved = gateway.withCore({ $0.savedStamps(of: SharedSite.name) }) else { return }
-        let view = gateway.withCore { $0.cluster?.brokerView } ?? nil
+        let view = gateway.withCore { $0.brokerView } ?? nil
         let location = siteLocation(for: gateway)
         let broker = SharedBroker<SiteLink.Claim>(
             location: location, node: view?.own ?? NodeID(high: 0, low: 0), reporter: site.random.next(),
@@ -84,7 +84,11 @@ extension World {
             site.files[gateway.index].plugName = site.plugName
             applyRoutes(of: gateway, link, site)
         case .news(let news):
-            if case .view(let view) = news { link.present = view.present }
+            if case .view(let view) = news {
+                link.present = view.present
+                link.unwritableSince = view.canStore ? nil : link.unwritableSince ?? time
+                if !view.canStore { site.record.noteUnwritableCard(of: gateway.index, at: time) }
+            }
             if case .lost(let node) = news, gateways.contains(where: { $0.lastNode == node && $0.process != nil }) {
                 site.record.noteDisturbance(time...time)
             }
@@ -162,6 +166,7 @@ extension World {
         noteLegacyHandOver()
         link.isConnected = true
         link.connection += 1
+        if !has(.privateDeadband) { link.deadbands.reconnected(at: time) }
         link.classifier.connecting(away: link.endedAt.map { .nanoseconds(time - $0) }, now: now(gateway))
         link.classifier.connected(sessionPresent: isPresent, filters: [], now: now(gateway))
         if !isPresent { step(gateway, .sessionLost(SharedSite.name)) }

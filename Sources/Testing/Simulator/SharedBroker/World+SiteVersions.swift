@@ -41,7 +41,9 @@ extension World {
         case .message where has(.overtakingReport) && link.batch.contains { $0.delivery.qos == 0 }: return nil
         case .message(let bytes, let node) where isLegacy(gateway):
             return .message(Self.legacy(message: bytes), from: node)
-        case .cluster(let own, let present, let pages, _, _) where isLegacy(gateway):
+        case .cluster(let own, let present, let pages, let twins, let wasChallenged, _) where has(.unwritableOwner):
+            return .cluster(own: own, present: present, pages: pages, twins: twins, wasChallenged: wasChallenged)
+        case .cluster(let own, let present, let pages, _, _, _) where isLegacy(gateway):
             let known = pages.filter { $0.key == link.broker.id.rawValue }
             let legacy = known.map { BrokerPage(key: $0.key, node: $0.node, bytes: Self.legacy(page: $0.bytes)) }
             return .cluster(own: own, present: present, pages: legacy)

@@ -1,0 +1,42 @@
+import Decoders
+import Devices
+import Environment
+import Model
+
+/// The devices of one process as they would be with a `deadband`. The other checks need every message as a reading, so
+/// these devices only say which messages they would drop.
+struct DeadbandDevices {
+    private static let rules: [ValueRule] = {
+        var rule: ValueRule = ValueRule("*")
+        rule.deadband = 0.5
+        return [rule]
+    }()
+
+    private var devices: [DeviceID: DeviceState] = [:]
+
+    /// Returns `true` if the device drops the message.
+    mutating func process(_ message: SiteMessage, for id: DeviceID, now: MonotonicInstant) -> Bool {
+        let stamp: Stamp = Stamp(
+            boot: BootID(high: 0, low: 0), uptime: Self.uptime(message.publishedAt), wallOffset: Microseconds(0),
+            isTrusted: true)
+        let input: RoutedMessage = RoutedMessage(
+            message: Message(topic: message.topic, payload: Array("\(message.level)".utf8)), decoder: NumberDecoder(),
+            stamp: stamp, rules: Self.rules)
+        return devices[id, default: DeviceState(id: id, createdAt: now)].process([input], now: now).readings.isEmpty
+    }
+
+    mutating func leaveToPeer(_ message: SiteMessage, for id: DeviceID) {
+        devices[id]?.leaveToPeer(topic: message.topic, at: Self.uptime(message.publishedAt))
+    }
+
+    mutating func reconnected(at time: Int64) {
+        for id in devices.keys { devices[id]?.leaveToPeer(topic: nil, at: Self.uptime(time)) }
+    }
+
+    private static func uptime(_ time: Int64) -> Microseconds { Microseconds(time / 1000) }
+}
+
+extension SiteMessage {
+    /// One of two numbers that differ by more than the `deadband`.
+    var level: UInt64 { hash >> 8 & 1 }
+}
