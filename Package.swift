@@ -422,7 +422,7 @@ addFolder(
             "CommissioningTests",
             [
                 "Commissioning", "ConnectorKit", "Decoders", "Devices", "Drivers", "Environment", "GPIOLines",
-                "Gateway", "Model", "Posix", "Settings", "TOMLConfiguration",
+                "Gateway", "Model", "Posix", "Rules", "Settings", "TOMLConfiguration",
             ]),
     ])
 

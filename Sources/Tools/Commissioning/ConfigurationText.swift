@@ -6,8 +6,10 @@ struct ConfigurationText {
         /// Empty for the lines before the first header.
         let name: String
         fileprivate(set) var lines: [String]
+        /// The comments directly above the header of a table that was cut out.
+        fileprivate var comments: [String] = []
 
-        var text: String { lines.joined(separator: "\n") + "\n" }
+        var text: String { (comments + lines).joined(separator: "\n") + "\n" }
 
         /// The line after the last one of its own keys.
         private var endOfKeys: Int {
@@ -37,10 +39,10 @@ struct ConfigurationText {
 
         func has(_ key: String) -> Bool { line(of: key) != nil }
 
-        /// - Parameter value: As TOML. It replaces a value that has one line.
+        /// - Parameter value: As TOML. It replaces a value that has one line, and leaves the comment after that.
         mutating func set(_ key: String, to value: String) {
             if let index = line(of: key) {
-                lines[index] = "\(key) = \(value)"
+                lines[index] = "\(lines[index].prefix { $0 != "=" })= \(value)\(ending(of: lines[index]))"
             } else {
                 lines.insert("\(key) = \(value)", at: endOfKeys)
             }
@@ -77,15 +79,79 @@ struct ConfigurationText {
         }
     }
 
-    /// Returns the table. The comments after it stay, and the other tables keep their positions.
-    mutating func remove(at position: Int) -> Table {
-        let table = tables[position]
-        let end = (table.lines.lastIndex(where: hasSetting) ?? 0) + 1
-        let rest = table.lines[end...].drop { $0.allSatisfy(\.isWhitespace) }
-        tables[position] = Table(name: "", lines: Array(rest))
-        return Table(name: table.name, lines: Array(table.lines[..<end]))
+    /// Returns the position of the table whose header is on this line, which is counted from 1.
+    func position(ofHeaderAt line: Int) -> Int? {
+        var start: Int = 1
+        return tables.firstIndex { table in
+            defer { start += table.lines.count }
+            return start == line && !table.name.isEmpty
+        }
+    }
+
+    /// Returns a table with its comments: those directly above it, and those directly below that precede no header.
+    func copy(at position: Int) -> Table {
+        let table: Table = tables[position]
+        let above: [String] = tables[position - 1].lines
+        return Table(
+            name: table.name, lines: Array(table.lines[..<end(at: position)]),
+            comments: above.suffix(above.reversed().prefix(while: isComment).count))
+    }
+
+    /// Removes what ``copy(at:)`` returns. The other tables keep their positions.
+    ///
+    /// - Parameter keepsComments: `true` leaves the comments above it, for a table that goes nowhere else.
+    mutating func remove(at position: Int, keepsComments: Bool) {
+        if !keepsComments { tables[position - 1].lines.removeLast(copy(at: position).comments.count) }
+        let rest: ArraySlice<String> = tables[position].lines[end(at: position)...]
+        let followsComment: Bool = tables[position - 1].lines.last.map(isComment) == true
+        let blankLines: Int = followsComment ? 0 : rest.prefix { $0.allSatisfy(\.isWhitespace) }.count
+        tables[position] = Table(name: "", lines: Array(rest.dropFirst(blankLines)))
+    }
+
+    /// Inserts tables before the one at this position and its comments; `nil` appends them.
+    mutating func insert(_ new: [Table], before position: Int?) {
+        guard !new.isEmpty else { return }
+        var text: String = new.map(\.text).joined(separator: "\n")
+        guard let position else {
+            let before: String = self.text
+            let needsBlankLine: Bool = !before.isEmpty && !before.hasSuffix("\n\n")
+            self = ConfigurationText(before + (needsBlankLine ? "\n" : "") + text)
+            return
+        }
+        let lines: [String] = tables.flatMap(\.lines)
+        let start: Int = tables[..<position].reduce(0) { $0 + $1.lines.count } - copy(at: position).comments.count
+        text = (lines[..<start] + [text] + lines[start...]).joined(separator: "\n")
+        self = ConfigurationText(text)
+    }
+
+    /// The index after the last line that belongs to a table.
+    private func end(at position: Int) -> Int {
+        let lines: [String] = tables[position].lines
+        let endOfSettings: Int = (lines.lastIndex(where: hasSetting) ?? 0) + 1
+        let end: Int = endOfSettings + lines[endOfSettings...].prefix(while: isComment).count
+        let precedesHeader: Bool = end == lines.count && position + 1 < tables.count
+        return precedesHeader ? endOfSettings : end
     }
 }
+
+/// Returns the comment at the end of a line with the spaces before it, or else its carriage return, if any.
+private func ending(of line: String) -> Substring {
+    var quote: Character?
+    var isEscaped: Bool = false
+    let comment: String.Index? = line.firstIndex { character in
+        defer { isEscaped = quote == "\"" && character == "\\" && !isEscaped }
+        if quote == nil, character == "\"" || character == "'" {
+            quote = character
+        } else if character == quote, !isEscaped {
+            quote = nil
+        }
+        return quote == nil && character == "#"
+    }
+    let value: Substring = line[..<(comment ?? line.endIndex)]
+    return line[value.dropLast(value.reversed().prefix(while: \.isWhitespace).count).endIndex...]
+}
+
+private func isComment(_ line: String) -> Bool { line.first { !$0.isWhitespace } == "#" }
 
 /// `device` for the line `[[device]]`; `nil` for a line that is no header.
 private func header(of line: String) -> String? {

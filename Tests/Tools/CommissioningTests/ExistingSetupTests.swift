@@ -66,34 +66,6 @@ import Testing
         #expect(proposal.devices.isEmpty)
     }
 
-    @Test func `a site takes over the board's broker, with the devices that it lacks`() throws {
-        let site = """
-            [site]
-            address = "192.168.1.50"
-            [[device]]
-            id = "{device}"
-            driver = "mqtt"
-            topic = "tele/{device}/SENSOR"
-            decoder = "tasmota"
-            """
-        let handover = try #require(
-            BrokerHandover(local: try load(Self.own), localText: Self.own, site: try load(site), siteText: site))
-        #expect(handover.movedCount == 1 && handover.droppedCount == 1)
-        #expect(handover.conflicts == ["{device}"], "the site file lacks its rule")
-        let plain = Self.own.replacing("[device.rules.Level]\nscale = 2\n", with: "")
-        for text in [plain, plain.replacing("\nid =", with: "\nname =")] {
-            #expect(
-                try BrokerHandover(local: load(text), localText: text, site: load(site), siteText: site)?.conflicts
-                    == [])
-        }
-        let local = try load(handover.localText)
-        #expect(local.brokers.isEmpty && local.devices.map(\.id) == ["board"])
-        #expect(
-            try load(handover.siteText).sources(at: "site").map(\.topics) == [
-                ["tele/{device}/SENSOR"], ["plant/boiler"],
-            ])
-    }
-
     private static let installed = """
         storage.ring_size = "64 MiB"
         [[broker]]
@@ -120,34 +92,6 @@ import Testing
             var board = try SiteBoard(path: path, name: nil, force: false)
             let error = #expect(throws: (any Error).self) { try board.giveUpBroker(for: load(Self.emptySite)) }
             #expect(String(describing: error).contains("not all of its devices"))
-        }
-    }
-
-    @Test func `a refused handover names the entries that need the broker or its devices`() throws {
-        let thermostat = """
-            [[device]]
-            id = "heater"
-            driver = "mqtt"
-            topic = "tele/heater/SENSOR"
-            decoder = "tasmota"
-            commands = "tasmota"
-            [[upload]]
-            name = "archive"
-            sink = "http"
-            url = "https://data.example/"
-            [[control]]
-            name = "heating"
-            device = "heater"
-            series = "air/temperature"
-            on_below = 5
-            off_above = 7
-            """
-        try withFile(Self.installed + thermostat) { path in
-            try withFile(Self.emptySite) { site in
-                var board = try SiteBoard(path: path, name: nil, force: false)
-                let text = String(describing: #expect(throws: (any Error).self) { try board.handOverBroker(to: site) })
-                #expect(text.contains("[[control]]") && text.contains("heating") && !text.contains("upload"))
-            }
         }
     }
 

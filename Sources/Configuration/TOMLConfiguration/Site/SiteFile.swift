@@ -78,10 +78,21 @@ private struct Merger {
         merged.buckets = merge("state", local.buckets, shared.buckets, comparable.buckets, by: \.name)
         merged.notifiers = merge(
             "notify", local.monitoring.notifiers, shared.notifiers, comparable.notifiers, by: \.name)
-        merged.alarms = merge("alarm", local.monitoring.alarms, shared.alarms, comparable.alarms, by: \.name)
+        let alarms: [AlarmRule] = local.monitoring.alarms.map { Self.adoptingNotifiers($0, from: comparable.alarms) }
+        merged.alarms = merge("alarm", alarms, shared.alarms, comparable.alarms, by: \.name)
         merged.controls = merge("control", local.monitoring.controls, shared.controls, comparable.controls, by: \.name)
         merged.derived = merge("derived", local.monitoring.derived, shared.derived, comparable.derived, by: \.name)
         return merged
+    }
+
+    /// An alarm that finds no notifier in `covey.toml` equals its copy in the site file, which finds those of the site.
+    private static func adoptingNotifiers(_ alarm: AlarmRule, from shared: [Located<AlarmRule>]) -> AlarmRule {
+        guard alarm.lacksNotifier, let copy: AlarmRule = shared.first(where: { $0.value.name == alarm.name })?.value
+        else { return alarm }
+        var alarm: AlarmRule = alarm
+        alarm.notify = copy.notify
+        alarm.lacksNotifier = copy.lacksNotifier
+        return alarm
     }
 
     private mutating func merge<Element: Equatable>(

@@ -28,64 +28,86 @@ struct SiteSetup {
     /// Makes this board the first of a site.
     func begin(with file: String) throws {
         var board = try SiteBoard(path: path, name: name, force: force)
-        let handover = try board.handOverBroker(to: file)
-        if let id = handover?.conflicts.first {
-            throw Failure(
-                .usage,
-                "nothing was changed: \(file) reads the topics of device \(id) in \(path), but with another id or other settings; "
-                    + "keep one of the two")
-        }
+        let given: String = try Self.text(ofSiteFile: file)
+        let move: EntryMove = try board.planMove(
+            to: given, attachments: Attachments(folder: Paths.folder(of: absolutePath(file))))
+        let usesOtherServers: Bool = board.usesOtherServers(than: move.replacedBroker)
+        try board.adopt(move)
         let local = try board.planned
-        let sharing =
-            isNewSite(local, board)
-            ? (handover?.siteText ?? (try? File.readText(file, limit: 1 << 20))).flatMap(SiteBundle.sharingBackend)
-            : nil
-        let bundle: SiteBundle
-        do { bundle = try SiteBundle(path: file, local: local, contents: sharing ?? handover?.siteText) } catch {
-            if handover?.movedCount ?? 0 > 0 {
-                printMessage("lines after the end of \(file) are the devices of this board's broker in \(path)")
-            }
-            throw SiteChange.report(error.lines)
-        }
-        let canStart = ServiceCommand.canStart(path)
-        if canStart, let address = bundle.configuration.site?.address {
-            try AddressInstaller.check(address)
-            let isOurs =
-                SiteStore.resolution(of: local).configuration.site?.address?.host
-                == address.host
-            guard isOurs || !AddressInstaller.isInUse(address.host, port: address.port) else {
-                throw Failure(
-                    .unhealthy,
-                    "another machine has \(address.host): choose a free address outside the DHCP pool, or join that site with covey init --join"
-                )
-            }
-        }
-        if let handover { try write(handover, to: file) }
-        if let sharing {
-            _ = try SetupFile(path: file).write(sharing)
+        // Other programs may rely on the present names, and gateways of an earlier version on the keys of the file.
+        let isNewSite: Bool = !board.isInCluster && !usesOtherServers && !StoredSite(local).hasVersions
+        let sharing: String? = isNewSite ? SiteBundle.sharingBackend(move.siteText) : nil
+        let text: String = sharing ?? move.siteText
+        let bundle: SiteBundle = try Self.load(text, of: file, after: move, local: local)
+        let installation: MoveInstallation = MoveInstallation(
+            move: move, path: path, local: local, siteName: file, siteText: bundle.text, files: bundle.files)
+        if move.changesFiles { try installation.check() }
+        if let address = bundle.configuration.site?.address { try check(address, for: local) }
+        try move.attachments.copyToFolder()
+        if text != given { _ = try SetupFile(path: file).write(text) }
+        try installation.describe()
+        if sharing != nil {
             try report.say(
                 "added shared_backend = true to \(file), which keeps this site's data apart from that of other sites at the same broker or database"
             )
         }
-        // A start without the devices that have moved would end their alarms.
-        let stored = canStart && handover != nil && !board.isInCluster ? StoredSite(local).begin(with: bundle) : nil
-        try write(board, nil)
-        guard canStart else { return try report.say("then: covey site apply \(file) --socket \(local.api.socket)") }
-        let change = SiteChange(client: DaemonClient(path: local.api.socket))
-        if let stored {
-            try change.follow(stored.description, advises: false)
-        } else {
-            try change.apply(bundle, advises: false)
-        }
+        try install(installation, bundle, on: board)
+        guard ServiceCommand.canStart(path) else { return }
         try setUpAddress(onlyIfAny: true)
         try report.say("next: sudo covey invite prints the command that adds a board")
     }
 
-    /// `false` if other programs may rely on the present names, or gateways of an earlier version on the keys of the
-    /// file.
-    private func isNewSite(_ local: GatewayConfiguration, _ board: SiteBoard) -> Bool {
-        !board.isInCluster && local.uploads.isEmpty && local.brokers.isEmpty
-            && SiteStore.open(of: local, \.headers).isEmpty
+    private static func text(ofSiteFile file: String) throws -> String {
+        do { return String(decoding: try SettingsFile(path: file).bytes, as: UTF8.self) } catch {
+            throw SiteChange.report(error.lines)
+        }
+    }
+
+    /// Checks the new text of the site file. An error that the file had before is reported with its line there.
+    private static func load(_ text: String, of file: String, after move: EntryMove, local: GatewayConfiguration) throws
+        -> SiteBundle
+    {
+        do { return try SiteBundle(path: file, local: local, contents: text, places: move.attachments.sources) } catch {
+            var own: [Fault] = []
+            do throws(ConfigurationFaults) { _ = try SiteBundle(path: file, local: local) } catch { own = error.faults }
+            throw SiteChange.report(
+                error.faults.map { fault in
+                    own.first { $0.message == fault.message }?.text(path: file)
+                        ?? MoveInstallation.text(of: fault, in: move)
+                })
+        }
+    }
+
+    private func check(_ address: SiteConfiguration.Address, for local: GatewayConfiguration) throws {
+        guard ServiceCommand.canStart(path) else { return }
+        try AddressInstaller.check(address)
+        let isOurs: Bool = SiteStore.resolution(of: local).configuration.site?.address?.host == address.host
+        guard isOurs || !AddressInstaller.isInUse(address.host, port: address.port) else {
+            throw Failure(
+                .unhealthy,
+                "another machine has \(address.host): choose a free address outside the DHCP pool, or join that site with covey init --join"
+            )
+        }
+    }
+
+    /// Writes `covey.toml`, and gives the gateway the site file.
+    private func install(_ installation: MoveInstallation, _ bundle: SiteBundle, on board: SiteBoard) throws {
+        let local: GatewayConfiguration = installation.local
+        let change: SiteChange = SiteChange(client: DaemonClient(path: local.api.socket))
+        let canStart: Bool = ServiceCommand.canStart(path)
+        let move: EntryMove = installation.move
+        if move.changesFiles, canStart, board.isInCluster, move.replacedBroker == nil, ServiceCommand.isRunning {
+            try installation.apply(through: change)
+            return try write(board, nil)
+        }
+        // Without the service, the file may be meant for another machine, or a gateway of a cluster may be running.
+        let mayStore: Bool = canStart || !board.isInCluster && access(local.gateway.dataDirectory, W_OK) == 0
+        if move.changesFiles, mayStore { return try installation.installAtRestart { try write(board, nil) } }
+        try write(board, nil)
+        guard canStart else {
+            return try report.say("then: covey site apply \(bundle.path) --socket \(local.api.socket)")
+        }
+        try change.apply(bundle, advises: false)
     }
 
     /// - Parameter code: `-` for standard input.
@@ -151,25 +173,11 @@ struct SiteSetup {
             guard try board.giveUpBroker(for: site) else { return false }
         } catch let failure as Failure {
             throw Failure(
-                .unhealthy,
-                "\(failure.message). Then remove that [[broker]] with its devices, restart the gateway, and run \(AddressInstaller.command)"
-            )
+                .unhealthy, "\(failure.message): sudo covey site move gives them to the site, and ends the set-up")
         }
         try report.say("the site provides this board's broker, so its [[broker]] and devices are removed from \(path)")
         try write(board, nil)
         return true
-    }
-
-    private func write(_ handover: BrokerHandover, to file: String) throws {
-        var text = "the site provides this board's broker, so its [[broker]] leaves \(path)"
-        if handover.movedCount > 0 {
-            _ = try SetupFile(path: file).write(handover.siteText)
-            text += "; \(handover.movedCount) [[device]] moved to \(file)"
-        }
-        if handover.droppedCount > 0 {
-            text += "; \(handover.droppedCount) [[device]] removed, as \(file) reads the same topics"
-        }
-        try report.say(text)
     }
 
     private func write(_ board: SiteBoard, _ welcome: Welcome?) throws {

@@ -38,6 +38,15 @@ struct SiteChange {
         return try file(newest).files
     }
 
+    /// Returns the text of the gateway's newest version, and the names of its files.
+    func newestFile() throws -> (text: String, files: [String]) {
+        guard let newest: String = SiteText(site: try client.site()).newest else {
+            throw Failure(.usage, "this gateway has no site file: sudo covey init --site FILE gives it one")
+        }
+        let document: SiteFileDocument = try file(newest)
+        return (document.text, document.files)
+    }
+
     private func file(_ version: String) throws -> SiteFileDocument {
         try client.document("/v1/site/file?version=\(version)")
     }

@@ -13,7 +13,9 @@ struct SiteCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "site",
         abstract: "Manage the configuration that all gateways share, and see which gateway does what.",
-        subcommands: [Status.self, Apply.self, Show.self, Rollback.self, Undo.self, Password.self, Address.self],
+        subcommands: [
+            Status.self, Apply.self, Move.self, Show.self, Rollback.self, Undo.self, Password.self, Address.self,
+        ],
         defaultSubcommand: Status.self)
 
     struct Status: ParsableCommand {

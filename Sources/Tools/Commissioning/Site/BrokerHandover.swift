@@ -2,57 +2,51 @@ import Decoders
 import Devices
 import Drivers
 import Settings
-package import TOMLConfiguration
+import TOMLConfiguration
 
-/// Gives the board's own mosquitto to a new site. The site's address provides that broker, and only the site file may
-/// name it, so its `[[broker]]` leaves `covey.toml`, and its devices move to the site file.
-package struct BrokerHandover {
-    /// `covey.toml` without them.
-    package let localText: String
-    /// The site file with the devices.
-    package let siteText: String
-    package private(set) var movedCount = 0
-    /// Devices whose topics the site file reads already.
-    package private(set) var droppedCount = 0
-    /// The ids of those that the site file would read under other names, or without their settings.
-    package private(set) var conflicts: [String] = []
+/// Gives the board's own mosquitto to a site. The site's address provides that broker, and only the site file may name
+/// it, so its `[[broker]]` and its devices must leave `covey.toml`.
+struct BrokerHandover {
+    /// The name of the `[[broker]]`.
+    let broker: String
+    /// The indexes of its devices whose topics the site file reads already.
+    private(set) var provided: [Int] = []
+    /// The indexes of its other devices.
+    private(set) var missing: [Int] = []
+    /// The ids of the devices that the site file would read under other names, or without their settings.
+    private(set) var conflicts: [String] = []
 
     /// `nil` if the site does not provide a broker that `local` has.
     ///
-    /// - Parameter site: The site file, loaded on its own.
-    package init?(local: GatewayConfiguration, localText: String, site: GatewayConfiguration, siteText: String) {
-        var file = ConfigurationText(localText)
-        let brokers = file.positions(of: "broker")
-        let devices = file.positions(of: "device")
-        guard let port = site.site?.address?.port, local.site?.address == nil,
-            brokers.count == local.brokers.count, devices.count == local.devices.count,
-            let index = local.brokers.firstIndex(where: { $0.address.isLoopback && $0.address.port == port })
+    /// - Parameters:
+    ///   - text: The text of `local`.
+    ///   - port: The port of the site's brokers; `nil` if it has none.
+    init?(local: GatewayConfiguration, text: ConfigurationText, port: Int?, siteDevices: [DeviceConfiguration]) {
+        let positions: [Int] = text.positions(of: "device")
+        guard let port, local.site?.address == nil, text.positions(of: "broker").count == local.brokers.count,
+            positions.count == local.devices.count,
+            let own = local.brokers.first(where: { $0.address.isLoopback && $0.address.port == port })
         else { return nil }
-        _ = file.remove(at: brokers[index])
-        let read = Set(site.sources(at: SiteConfiguration.brokerName).flatMap(\.subscriptions))
-        var text = ConfigurationText(siteText).text
-        for (position, device) in zip(devices, local.devices) {
-            guard let source = device.mqtt, source.broker == local.brokers[index].name else { continue }
-            var table = file.remove(at: position)
-            if read.isSuperset(of: source.subscriptions) {
-                droppedCount += 1
-                if !Self.isProvided(device, table, by: site) { conflicts.append(device.id) }
-            } else {
-                table.set("broker", to: TOMLText.quoted(SiteConfiguration.brokerName))
-                text += "\n" + table.text
-                movedCount += 1
+        broker = own.name
+        let atSite: [MQTTSource] = siteDevices.compactMap(\.mqtt).filter { $0.broker == SiteConfiguration.brokerName }
+        let read: Set<String> = Set(atSite.flatMap(\.subscriptions))
+        for (index, device) in local.devices.enumerated() {
+            guard let source: MQTTSource = device.mqtt, source.broker == broker else { continue }
+            guard read.isSuperset(of: source.subscriptions) else {
+                missing.append(index)
+                continue
             }
+            provided.append(index)
+            if !Self.isProvided(device, text.tables[positions[index]], by: siteDevices) { conflicts.append(device.id) }
         }
-        self.localText = file.text
-        self.siteText = text
     }
 
     private static func isProvided(
-        _ device: DeviceConfiguration, _ table: ConfigurationText.Table, by site: GatewayConfiguration
+        _ device: DeviceConfiguration, _ table: ConfigurationText.Table, by siteDevices: [DeviceConfiguration]
     ) -> Bool {
         // `name` is an alias of `id`.
         device.rules.isEmpty && Set(table.keys).isSubset(of: ["id", "name", "driver", "broker", "topic", "decoder"])
-            && site.devices.contains { other in
+            && siteDevices.contains { other in
                 other.id == device.id && other.mqtt?.decoder == device.mqtt?.decoder
             }
     }

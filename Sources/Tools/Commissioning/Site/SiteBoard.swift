@@ -39,48 +39,47 @@ package struct SiteBoard {
     package var name: String { configuration.gateway.name }
     package var isInCluster: Bool { configuration.cluster != nil }
 
-    /// Removes the board's own broker and its devices, if the site file at `site` provides that broker. Writes nothing.
-    package mutating func handOverBroker(to site: String) throws -> BrokerHandover? {
-        guard let alone = try? SiteBundle(path: site), let text = try? File.readText(site, limit: 1 << 20),
-            let handover = BrokerHandover(
-                local: configuration, localText: kept, site: alone.configuration, siteText: text)
-        else { return nil }
-        try apply(handover, siteFile: site)
-        return handover
+    /// `true` if the board has an upload, or a broker besides the named one.
+    package func usesOtherServers(than broker: String?) -> Bool {
+        !configuration.uploads.isEmpty || configuration.brokers.contains { $0.name != broker }
     }
 
-    /// The same for a board that has joined `site`, whose file it does not change. Writes nothing.
+    /// Plans the move of the entries that any board can run to a site file. Changes nothing.
+    package func planMove(to siteText: String, attachments: Attachments) throws -> EntryMove {
+        try EntryMove(local: kept, at: path, site: siteText, attachments: attachments)
+    }
+
+    /// Gives up the entries that have moved. Writes nothing.
+    package mutating func adopt(_ move: EntryMove) throws {
+        configuration = try Self.load(move.localText, path)
+        kept = move.localText
+    }
+
+    /// Removes the board's own broker and its devices, if the site that it has joined provides them. Writes nothing.
     ///
     /// - Returns: `false` if the site does not provide a broker that the board has.
     package mutating func giveUpBroker(for site: GatewayConfiguration) throws -> Bool {
-        guard let handover = BrokerHandover(local: configuration, localText: kept, site: site, siteText: "") else {
-            return false
-        }
+        var text: ConfigurationText = ConfigurationText(kept)
+        guard
+            let handover: BrokerHandover = BrokerHandover(
+                local: configuration, text: text, port: site.site?.address?.port, siteDevices: site.devices)
+        else { return false }
         let hasOnlyInstalledDevice = configuration.devices.filter { $0.mqtt != nil } == file.installed?.devices
-        guard hasOnlyInstalledDevice || handover.movedCount == 0 && handover.conflicts.isEmpty else {
-            throw Failure(
-                .usage,
-                "the site provides this board's broker, but not all of its devices: move them from \(path) to the site file"
-            )
+        guard hasOnlyInstalledDevice || handover.missing.isEmpty && handover.conflicts.isEmpty else {
+            throw Failure(.usage, "the site provides this board's broker, but not all of its devices")
         }
-        try apply(handover, siteFile: "the site file")
+        let brokers: [Int] = zip(text.positions(of: "broker"), configuration.brokers)
+            .filter { $1.name == handover.broker }.map(\.0)
+        let devices: [Int] = text.positions(of: "device")
+        for position in brokers + (handover.provided + handover.missing).map({ devices[$0] }) {
+            text.remove(at: position, keepsComments: true)
+        }
+        guard let rest: GatewayConfiguration = try? Self.load(text.text, path) else {
+            throw Failure(.usage, "the site provides this board's broker, which other entries of \(path) need")
+        }
+        kept = text.text
+        configuration = rest
         return true
-    }
-
-    private mutating func apply(_ handover: BrokerHandover, siteFile: String) throws {
-        switch GatewayConfiguration.load(text: handover.localText, path: path, files: .note) {
-        case .success(let rest):
-            kept = handover.localText
-            configuration = rest
-        case .failure(let faults):
-            let text = ConfigurationText(handover.localText)
-            let entries = Set(faults.faults.compactMap { text.table(atLine: $0.line)?.title }).sorted()
-            throw Failure(
-                .usage,
-                "the site takes over this board's broker and its devices, which \(path) needs for "
-                    + "\(entries.joined(separator: " and ")): move each to \(siteFile), where that broker is named \"site\""
-            )
-        }
     }
 
     private var keyFile: String { configuration.cluster?.keyFile ?? configuration.folder + "/cluster.key" }

@@ -10,9 +10,9 @@ package import TOMLConfiguration
 package struct SiteBundle {
     /// `local` with the elements of the file.
     package let configuration: GatewayConfiguration
-    let path: String
-    let text: [UInt8]
-    let files: [String: [UInt8]]
+    package let path: String
+    package let text: [UInt8]
+    package let files: [String: [UInt8]]
 
     /// The names of the files that travel with it.
     package var fileNames: [String] { files.keys.sorted() }
@@ -21,24 +21,27 @@ package struct SiteBundle {
     ///   - local: The configuration that the file must fit.
     ///   - known: The files of the gateway's newest version. They may be missing here.
     ///   - contents: The text in place of the one at `path`.
-    package init(path: String, local: GatewayConfiguration = .empty, known: [String] = [], contents: String? = nil)
-        throws(ConfigurationFaults)
-    {
+    ///   - places: The paths of the named files that are not in its folder yet, by their names.
+    package init(
+        path: String, local: GatewayConfiguration = .empty, known: [String] = [], contents: String? = nil,
+        places: [String: String] = [:]
+    ) throws(ConfigurationFaults) {
         let file =
             try contents == nil
             ? SettingsFile(path: path) : SettingsFile(bytes: Array((contents ?? "").utf8), path: path)
         let generated = SiteConfiguration.Login.allCases.map(\.attachment)
         var files: [String: [UInt8]] = [:]
         func read(_ path: String) -> [UInt8]? { try? File.read(path, limit: SiteVersion.fileBytesLimit + 1) }
+        func place(of name: String) -> String { places[name] ?? Paths.absolute(name, in: Paths.folder(of: path)) }
         configuration = try local.merging(file, files: .fault) { name in
             guard !generated.contains(name) else { return name }
-            let place = Paths.absolute(name, in: Paths.folder(of: path))
-            if known.contains(name), access(place, F_OK) != 0, errno == ENOENT { return Paths.keptAttachment }
+            let found: String = place(of: name)
+            if known.contains(name), access(found, F_OK) != 0, errno == ENOENT { return Paths.keptAttachment }
             // A missing file gets its fault from the check of the key.
-            if Paths.readability(of: place) == nil { files[name] = read(place) }
-            return place
+            if Paths.readability(of: found) == nil { files[name] = read(found) }
+            return found
         } localTwin: { name in
-            read(Paths.absolute(name, in: Paths.folder(of: path))).flatMap { contents in
+            read(place(of: name)).flatMap { contents in
                 local.files.first { read($0) == contents }
             }
         }

@@ -3,7 +3,7 @@ import Gateway
 import Model
 import Posix
 import SavedFiles
-import Settings
+package import Settings
 package import SiteVersions
 package import TOMLConfiguration
 
@@ -34,22 +34,32 @@ package struct StoredSite {
         }
     }
 
-    /// Stores the first version, for its trial at the next start. Returns `nil` if the gateway has one already, or must
-    /// check this one.
-    package func begin(with bundle: SiteBundle) -> SiteVersion.Key? {
-        let site = bundle.configuration
-        guard site.site?.name != local.gateway.name, !site.siteNotes.contains(where: \.failsCheck) else { return nil }
-        return SiteStore.open(of: local) { store in
-            store.headers.isEmpty
-                ? try? add(bundle.text, files: bundle.files, path: bundle.path, isHeld: true, to: store) : nil
+    package var hasVersions: Bool { !SiteStore.open(of: local, \.headers).isEmpty }
+
+    /// Throws unless the gateway would accept the site file. Writes nothing.
+    ///
+    /// - Parameter path: The name of the file in messages.
+    package func check(_ text: [UInt8], files: [String: [UInt8]], path: String) throws(ConfigurationFaults) {
+        let checked: Result<GatewayConfiguration, ConfigurationFaults> = SiteStore.open(of: local) { store in
+            store.makeVersion(nextHeader(in: store), text: text, files: files, path: path, local: local).checked
         }
+        if let faults = ConfigurationFaults(path: path, notes: try checked.get().siteNotes) { throw faults }
+    }
+
+    /// Stores a new version, for its trial at the next start.
+    package func hold(_ text: [UInt8], files: [String: [UInt8]], path: String) throws -> SiteVersion.Key {
+        try SiteStore.open(of: local) { try add(text, files: files, path: path, isHeld: true, to: $0) }
+    }
+
+    private func nextHeader(in store: SiteStore) -> SiteVersion.Header {
+        VersionMachine(stored: store.headers).nextHeader(
+            id: .random(in: .min ... .max), author: local.gateway.name, time: SystemClock(trust: .always).stamp.wall)
     }
 
     private func add(_ text: [UInt8], files: [String: [UInt8]], path: String, isHeld: Bool = false, to store: SiteStore)
         throws -> SiteVersion.Key
     {
-        let header = VersionMachine(stored: store.headers).nextHeader(
-            id: .random(in: .min ... .max), author: local.gateway.name, time: SystemClock(trust: .always).stamp.wall)
+        let header: SiteVersion.Header = nextHeader(in: store)
         let (version, checked) = store.makeVersion(header, text: text, files: files, path: path, local: local)
         if case .failure(let faults) = checked {
             throw Failure(.unhealthy, "nothing was changed: " + faults.lines.joined(separator: "; "))

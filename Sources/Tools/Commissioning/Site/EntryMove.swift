@@ -1,0 +1,205 @@
+import Console
+import Settings
+package import TOMLConfiguration
+
+/// Moves the entries of `covey.toml` that any board can run to the text of a site file. It writes nothing.
+///
+/// Each entry goes on doing the same. Where a default depends on the rest of a file, it is written out.
+package struct EntryMove {
+    /// `covey.toml` without the entries that have left it.
+    package private(set) var localText: String = ""
+    package private(set) var siteText: String = ""
+    package private(set) var attachments: Attachments
+    /// The entries that the site file has got, in the order of `covey.toml`.
+    package private(set) var moved: [ElementName] = []
+    /// The part of those that `covey.toml` keeps too, as its other entries need them.
+    package private(set) var copied: [ElementName] = []
+    /// The entries that leave `covey.toml` because the site file has them already.
+    package private(set) var removed: [ElementName] = []
+    package private(set) var staying: [(name: ElementName, reason: String)] = []
+    /// The `[[broker]]` that the site's broker replaces.
+    package let replacedBroker: String?
+    /// The entries that both files have had, and that must be equal.
+    package private(set) var duplicates: Set<ElementName> = []
+
+    private let original: ConfigurationText
+    private let site: FileEntries
+
+    /// - Parameters:
+    ///   - local: `covey.toml`. It may also name the brokers, notifiers and buckets of the site file.
+    ///   - path: The path of `covey.toml`.
+    package init(local: String, at path: String, site siteText: String, attachments: Attachments) throws {
+        self.attachments = attachments
+        original = ConfigurationText(local)
+        site = FileEntries(SettingsFile(bytes: Array(siteText.utf8), path: "/site.toml"))
+        let (configuration, complete) = try Self.load(original, at: path, site: ConfigurationText(siteText))
+        let lineCount: Int = original.tables.reduce(0) { $0 + $1.lines.count }
+        let entries: [FileEntry] = FileEntries(complete).all.filter { $0.line <= lineCount }
+        let handover: BrokerHandover? = BrokerHandover(
+            local: configuration, text: original, port: site.site?.address?.port, siteDevices: site.devices)
+        replacedBroker = handover?.broker
+        if let id: String = handover?.conflicts.first {
+            throw Failure(
+                .usage,
+                "nothing was changed: the site file reads the topics of device \(id) in \(path), but with another id or "
+                    + "other settings; keep one of the two")
+        }
+        let placement: EntryPlacement = EntryPlacement(
+            entries, hasSiteBroker: site.site?.address != nil, replacedBroker: replacedBroker,
+            obstacles: obstaclesOfLayout(among: entries))
+        try checkBroker(isNeededBy: placement, among: entries, at: path)
+        let devices: [FileEntry] = entries.filter { $0.name.section == "device" }
+        let leaving: [FileEntry] = sort(
+            entries, by: placement, providedLines: handover?.provided.map { devices[$0].line } ?? [])
+        self.siteText = leaving.isEmpty ? siteText : adding(leaving, to: ConfigurationText(siteText))
+    }
+
+    package var changesFiles: Bool { !moved.isEmpty || !removed.isEmpty || replacedBroker != nil }
+
+    /// Returns the title of the entry on this line of ``siteText``, such as `[[alarm]] "frost"`.
+    package func title(ofLine line: Int) -> String { ConfigurationText(siteText).table(atLine: line)?.title ?? "" }
+
+    // MARK: covey.toml
+
+    /// Loads `covey.toml`, if necessary with the tables of the site file that its entries may name.
+    private static func load(_ local: ConfigurationText, at path: String, site: ConfigurationText) throws
+        -> (GatewayConfiguration, SettingsFile)
+    {
+        let titles: [String] = local.tables.map(\.title)
+        let named: [String] = site.tables.filter {
+            ["site", "broker", "notify", "state"].contains($0.name) && !titles.contains($0.title)
+        }.map(\.text)
+        var faults: ConfigurationFaults?
+        for text in [local.text, ([local.text] + named).joined(separator: "\n")] {
+            switch GatewayConfiguration.load(text: text, path: path, files: .none) {
+            case .success(let configuration): return (configuration, SettingsFile(bytes: Array(text.utf8), path: path))
+            case .failure(let found): faults = faults ?? found
+            }
+        }
+        throw Failure(.usage, faults?.lines.joined(separator: "; ") ?? "")
+    }
+
+    /// Finds the entries that are no separate piece of text, such as inline tables.
+    private func obstaclesOfLayout(among entries: [FileEntry]) -> [ElementName: String] {
+        let root: TOMLTable? = TOMLTable(Array(original.text.utf8))
+        var obstacles: [ElementName: String] = [:]
+        for entry in entries {
+            let section: String = entry.name.section
+            let whole: TOMLTable? = root?[section]?.item.tables.first { $0.position.line == entry.line }
+            let piece: TOMLTable? = original.position(ofHeaderAt: entry.line).flatMap {
+                TOMLTable(Array(original.copy(at: $0).text.utf8))?[section]?.item.tables.first
+            }
+            if piece.map(Self.settings) ?? [] != whole.map(Self.settings) {
+                obstacles[entry.name] = "it is not written as one [[\(section)]] table"
+            }
+        }
+        return obstacles
+    }
+
+    private static func settings(of table: TOMLTable) -> [String] {
+        table.entries.map { "\($0.key) = \(TOMLText.text(of: $0.item))" }.sorted()
+    }
+
+    private func checkBroker(isNeededBy placement: EntryPlacement, among entries: [FileEntry], at path: String) throws {
+        guard let replacedBroker,
+            let entry = entries.first(where: { $0.broker == replacedBroker && placement.kept.contains($0.name) })
+        else { return }
+        let reason: String = placement.reasons[entry.name] ?? "an entry of this board needs it"
+        throw Failure(
+            .usage,
+            "nothing was changed: \(entry.name) cannot leave \(path), as \(reason). But it uses this board's broker, "
+                + "which only the site file may name from now on")
+    }
+
+    /// Removes entries from `covey.toml`, and returns those that the site file must get.
+    ///
+    /// - Parameter providedLines: The lines of the devices whose topics the site file reads already.
+    private mutating func sort(_ entries: [FileEntry], by placement: EntryPlacement, providedLines: [Int])
+        -> [FileEntry]
+    {
+        var local: ConfigurationText = original
+        var leaving: [FileEntry] = []
+        let namesAtSite: Set<ElementName> = site.names
+        for entry in entries {
+            // Several entries may read different topics of one device.
+            let isAtOwnBroker: Bool = entry.name.section == "device" && entry.broker == replacedBroker ?? ""
+            let isDuplicate: Bool = !isAtOwnBroker && namesAtSite.contains(entry.name)
+            let isReplaced: Bool = entry.name == replacedBroker.map { ElementName("broker", $0) }
+            if isDuplicate, !isReplaced { duplicates.insert(entry.name) }
+            if let reason: String = placement.reasons[entry.name] {
+                if !isDuplicate, staying.allSatisfy({ $0.name != entry.name }) { staying.append((entry.name, reason)) }
+                continue
+            }
+            let isKept: Bool = placement.kept.contains(entry.name) && !isReplaced
+            let isDropped: Bool = isReplaced || isDuplicate || providedLines.contains(entry.line)
+            if !isDropped {
+                leaving.append(entry)
+                Self.note(entry.name, in: &moved)
+                if isKept { Self.note(entry.name, in: &copied) }
+            } else if !isKept, !isReplaced {
+                Self.note(entry.name, in: &removed)
+            }
+            if !isKept, let position: Int = original.position(ofHeaderAt: entry.line) {
+                local.remove(at: position, keepsComments: isDropped)
+            }
+        }
+        localText = local.text
+        return leaving
+    }
+
+    private static func note(_ name: ElementName, in names: inout [ElementName]) {
+        if !names.contains(name) { names.append(name) }
+    }
+
+    // MARK: The site file
+
+    private mutating func adding(_ entries: [FileEntry], to siteFile: ConfigurationText) -> String {
+        var file: ConfigurationText = siteFile
+        // `broker` may be left out only while a file has one broker.
+        for entry in site.all where entries.contains(where: { $0.name.section == "broker" }) {
+            guard let broker: String = entry.broker, let position: Int = siteFile.position(ofHeaderAt: entry.line)
+            else { continue }
+            file.tables[position].set("broker", to: TOMLText.quoted(broker))
+        }
+        // A message goes to the first entry that reads it, and those of `covey.toml` have come first until now. But the
+        // first entry of an id has the settings of the whole device.
+        let namesAtSite: Set<ElementName> = site.names
+        let firstDevice: Int? = file.positions(of: "device").first
+        var first: [ConfigurationText.Table] = []
+        var last: [ConfigurationText.Table] = []
+        for entry in entries {
+            guard let table: ConfigurationText.Table = table(of: entry) else { continue }
+            let goesFirst: Bool =
+                firstDevice != nil && entry.name.section == "device" && !namesAtSite.contains(entry.name)
+            if goesFirst { first.append(table) } else { last.append(table) }
+        }
+        file.insert(first, before: firstDevice)
+        file.insert(last, before: nil)
+        return Self.keepingNotifiers(of: site.all + entries, in: file).text
+    }
+
+    /// Returns an entry of `covey.toml` in the form that it needs in the site file.
+    private mutating func table(of entry: FileEntry) -> ConfigurationText.Table? {
+        guard var table: ConfigurationText.Table = original.position(ofHeaderAt: entry.line).map(original.copy) else {
+            return nil
+        }
+        if let broker: String = entry.broker {
+            table.set("broker", to: TOMLText.quoted(broker == replacedBroker ? SiteConfiguration.brokerName : broker))
+        }
+        for (key, path) in entry.files.sorted(by: <) { table.set(key, to: TOMLText.quoted(attachments.add(path))) }
+        return table
+    }
+
+    /// An alarm without `notify` uses all notifiers of its file. It keeps those that it has had, unless it had none.
+    private static func keepingNotifiers(of before: [FileEntry], in siteFile: ConfigurationText) -> ConfigurationText {
+        var file: ConfigurationText = siteFile
+        for entry in FileEntries(SettingsFile(bytes: Array(siteFile.text.utf8), path: "/site.toml")).all {
+            guard let earlier: [String] = before.first(where: { $0.name == entry.name })?.defaultNotifiers,
+                !earlier.isEmpty, earlier != entry.defaultNotifiers,
+                let position: Int = siteFile.position(ofHeaderAt: entry.line)
+            else { continue }
+            file.tables[position].set("notify", to: TOMLText.array(earlier.map(TOMLText.quoted)))
+        }
+        return file
+    }
+}
