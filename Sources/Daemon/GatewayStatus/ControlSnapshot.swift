@@ -13,19 +13,25 @@ package struct ControlSnapshot: Sendable {
     let rejectedOrders: Int
     let ignoredMessages: Int
     let problems: [Condition]
+    /// The number of gateways in the cluster, with this one.
+    let gatewayCount: Int
 
     package init(
         buckets: [BucketSnapshot], commands: [String: Int], rejectedOrders: Int, ignoredMessages: Int,
-        problems: [Condition]
+        problems: [Condition], gatewayCount: Int
     ) {
         self.buckets = buckets
         self.commands = commands
         self.rejectedOrders = rejectedOrders
         self.ignoredMessages = ignoredMessages
         self.problems = problems
+        self.gatewayCount = gatewayCount
     }
 
-    var conditions: [Condition] { buckets.flatMap(\.conditions) + problems }
+    var conditions: [Condition] {
+        let singleVoters: [Condition] = gatewayCount >= 3 ? buckets.compactMap(\.singleVoterCondition) : []
+        return buckets.flatMap(\.conditions) + singleVoters + problems
+    }
 
     func write(_ text: inout PrometheusText) {
         for bucket in buckets { bucket.write(&text) }
@@ -80,6 +86,15 @@ package struct BucketSnapshot: Sendable {
             all.append(condition(": writes may be lost, as \(recentLoss)", remedy: remedy))
         }
         return all
+    }
+
+    /// Voters can be added only while a majority runs, so the warning must come before the failure.
+    var singleVoterCondition: Condition? {
+        guard status.voters.count == 1 else { return nil }
+        let name: String = configuration.name
+        return Condition(
+            .bucketSingleVoter, name, "bucket \(name) has only the voter \(status.voters[0]), and would stop with it",
+            remedy: "run covey state voters \(name) add GATEWAY for two more gateways")
     }
 
     package var document: BucketDocument {

@@ -147,6 +147,9 @@ package struct ConditionKind: Hashable, Sendable {
     package static let bucketImpaired = ConditionKind(
         "bucket-impaired", .degraded, "A bucket of shared state is unavailable, lacks voters, or has lost writes.",
         remedy: "start the missing gateways; covey state shows the buckets")
+    package static let bucketSingleVoter = ConditionKind(
+        "bucket-single-voter", .warning, "A bucket has one voter, although the cluster has three or more gateways.",
+        remedy: "add two voters while it runs: covey state voters BUCKET add GATEWAY")
     package static let commandsUnavailable = ConditionKind(
         "commands-unavailable", .degraded, "A device accepts no commands.",
         remedy: "check the device, its broker, or covey-outputs.service")
@@ -366,7 +369,8 @@ package struct ConditionKind: Hashable, Sendable {
         readingsEvicted,
         readingsDamaged,
         readingsDropped, leavingCluster, linkDown, mdnsFailing, protocolMismatch, certificateExpiring,
-        keyRotationStalled, peerMissing, copiesMissing, bucketImpaired, commandsUnavailable, nameAmbiguous,
+        keyRotationStalled, peerMissing, copiesMissing, bucketImpaired, bucketSingleVoter, commandsUnavailable,
+        nameAmbiguous,
         notifierFailing, notifierBudgetUsed, alarmLimit, partQuarantined, configurationRefused, restartNeeded,
         ledgerUnbalanced,
         siteFileRefused, siteSetupNeeded, siteAddressUnheld, siteAddressDoubled, siteAddressUnguarded,

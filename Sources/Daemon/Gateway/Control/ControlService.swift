@@ -260,7 +260,8 @@ final class ControlService: Sendable {
                 $0 + $1.bucket.ignoredMessages
             },
             problems: drivers.isEmpty && parts.withLock { $0.buckets.isEmpty && $0.devices.isEmpty }
-                ? [] : problems + collisions)
+                ? [] : problems + collisions,
+            gatewayCount: link.names.known.count + 1)
     }
 }
 
