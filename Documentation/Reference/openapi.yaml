@@ -996,6 +996,7 @@ components:
         history_days: { type: [number, 'null'], description: 'The age of the oldest reading' }
         capacity_days: { type: [number, 'null'], description: 'The history of the full ring' }
         outage_days: { type: [number, 'null'], description: 'For how much longer uploads may fail before a reading is lost' }
+        local_entries: { type: array, items: { $ref: '#/components/schemas/LocalEntry' }, description: 'In a site, the entries of its covey.toml that the site file lacks' }
     Health:
       type: object
       required: [health, reasons]
@@ -1093,6 +1094,13 @@ components:
         rejected: { type: object, additionalProperties: { type: integer } }
         dropped: { type: object, additionalProperties: { type: integer } }
         sinks: { type: object, additionalProperties: { $ref: '#/components/schemas/UploadCounts' } }
+    LocalEntry:
+      type: object
+      required: [section, name]
+      properties:
+        section: { type: string, description: 'Such as device or alarm' }
+        name: { type: string }
+        stays_because: { type: string, description: 'Why covey site move would leave it there' }
     Meaning:
       type: object
       required: [device, metric, gateway, kind, quantity, unit, device_name, name, role, max_hold_s, label, rank, is_main, is_meter]

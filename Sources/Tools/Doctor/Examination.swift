@@ -39,11 +39,14 @@ package func examine(configuration path: String) async -> [Finding] {
         }
         let gateway = await RunningGateway.find(at: configuration.api.socket, within: gatewayLimit)
         let account = Account.ofGateway(socket: configuration.api.socket, configuration: path)
-        var checks = MachineChecks(configuration: configuration, account: account).all
+        var checks = gateway.checksOfSite(at: configuration.api.socket)
+        checks += MachineChecks(configuration: configuration, account: account).all
         checks.append(.files(in: configuration.gateway.dataDirectory))
         checks += Check.devices(of: configuration, gateway)
         checks += configuration.brokers.map { BrokerCheck(broker: $0, configuration: configuration).check }
         checks += Check.uploads(of: configuration, account)
+        let limits: [Finding] = StatedLimits(configuration: configuration, brokers: gateway.brokers).findings
+        checks.append(Check("limits") { limits })
         checks += Check.notifiers(of: configuration) + [.certificates(of: configuration)]
         checks += PauseCheck.checks(of: configuration, gateway)
         checks += AddressCheck(configuration: configuration).all

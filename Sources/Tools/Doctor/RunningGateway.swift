@@ -16,6 +16,7 @@ enum RunningGateway: Sendable {
         let peers: [PeerDocument]
         /// Empty for a version without sites.
         let site: SiteDocument
+        let brokers: [BrokerDocument]
     }
 
     case running(Report)
@@ -35,7 +36,7 @@ enum RunningGateway: Sendable {
                         conditions: status.conditions,
                         devices: try client.devices(),
                         peers: try client.peers(),
-                        site: (try? client.site()) ?? SiteDocument()))
+                        site: (try? client.site()) ?? SiteDocument(), brokers: status.brokers))
             } catch {
                 return isUnused(socket) ? .stopped : .unknown((error as? Failure)?.message ?? "\(error)")
             }
@@ -52,6 +53,22 @@ enum RunningGateway: Sendable {
             guard case .refused(let number) = error else { return false }
             return [ENOENT, ENOTDIR, ECONNREFUSED].contains(number)
         }
+    }
+
+    /// Empty unless it runs.
+    var brokers: [BrokerDocument] { if case .running(let report) = self { report.brokers } else { [] } }
+
+    /// Asks every gateway of a site what only it does. A peer may take seconds, so this is a check of its own.
+    func checksOfSite(at socket: String) -> [Check] {
+        guard case .running(let report) = self, report.site.isSite else { return [] }
+        let check: Check = Check("survival") {
+            do {
+                return LocalEntries(try DaemonClient(path: socket).document("/v1/gateways")).findings
+            } catch {
+                return [Finding("survival", .warning, "it is not known what each board does alone: \(error)")]
+            }
+        }
+        return [check]
     }
 
     /// `true` if its lines and ports are not in use by itself.

@@ -46,6 +46,7 @@ package struct GatewayDocument: Document {
     package var hasAnswered = false
     package var webPort: Int?
     package var days = RingDaysDocument()
+    package var localEntries: [LocalEntryDocument]?
 
     package init() {}
 
@@ -58,6 +59,23 @@ package struct GatewayDocument: Document {
         member("answered", &hasAnswered)
         member("web_port", &webPort, "That of covey web")
         days.declare(&member)
+        member.ifPresent(
+            "local_entries", &localEntries, "In a site, the entries of its covey.toml that the site file lacks")
+    }
+}
+
+/// An entry that is in one gateway's `covey.toml`, and not in the site file.
+package struct LocalEntryDocument: Document {
+    package var section: String = ""
+    package var name: String = ""
+    package var staysBecause: String?
+
+    package init() {}
+
+    package mutating func declare(_ member: inout Members) {
+        member("section", &section, "Such as device or alarm")
+        member("name", &name)
+        member.ifPresent("stays_because", &staysBecause, "Why covey site move would leave it there")
     }
 }
 

@@ -107,6 +107,7 @@ extension GatewayBackend {
             $0.hasAnswered = summary != nil
             $0.webPort = summary?.webPort
             $0.days = summary?.days ?? RingDaysDocument()
+            $0.localEntries = summary?.localEntries
         }
     }
 
@@ -124,14 +125,25 @@ extension GatewayBackend {
             }
             $0.adjustsRules = true
             $0.appliesCorrections = true
+            $0.localEntries = configuration.site == nil ? nil : Self.localEntries(of: configuration)
             $0.days.history = days.history
             $0.days.capacity = days.capacity
             $0.days.outage = configuration.uploads.isEmpty ? nil : days.outage
         }
     }
+
+    private static func localEntries(of configuration: GatewayConfiguration) -> [LocalEntryDocument] {
+        configuration.localEntries.map { entry in
+            LocalEntryDocument {
+                $0.section = entry.name.section
+                $0.name = entry.name.name
+                $0.staysBecause = entry.reason
+            }
+        }
+    }
 }
 
-/// What a gateway tells the others about its page and its ring.
+/// What a gateway tells the others about its page, its ring and its own entries.
 struct GatewaySummary: Document {
     var webHost: String?
     /// `nil` while the page is closed.
@@ -140,6 +152,8 @@ struct GatewaySummary: Document {
     var adjustsRules = false
     var appliesCorrections = false
     var days = RingDaysDocument()
+    /// `nil` without a site, and from an earlier version.
+    var localEntries: [LocalEntryDocument]?
 
     mutating func declare(_ member: inout Members) {
         member.ifPresent("web_host", &webHost)
@@ -147,5 +161,6 @@ struct GatewaySummary: Document {
         member("adjusts_rules", &adjustsRules)
         member("applies_corrections", &appliesCorrections)
         days.declare(&member)
+        member.ifPresent("local_entries", &localEntries)
     }
 }
