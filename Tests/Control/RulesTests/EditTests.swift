@@ -145,6 +145,21 @@ import Testing
         #expect(rules.switchings == ["1 heater on", "71 heater off"])
     }
 
+    @Test func `a run continues when its board becomes a site`() throws {
+        var rules = try heating()
+        rules.shareRelays()
+        rules.run(100)
+        #expect(rules.switchings == ["1 heater on", "71 heater off"])
+    }
+
+    @Test func `a trip holds when its board becomes a site`() throws {
+        var rules = try heating()
+        rules.step(.relay("heater", .tripped("overtemp")))
+        rules.shareRelays()
+        rules.run(100, at: 10)
+        #expect(rules.switchings == ["1 heater on", "10 heater off"])
+    }
+
     @Test func `stored values start no relay`() throws {
         var rules = try heating(requires: "well/t > 20")
         rules.levels["heater"] = false

@@ -119,6 +119,18 @@ struct LoneRules {
         step(.readiness([:]))
     }
 
+    /// The gateway restarts as the first of a site, whose relays its peers may reach too.
+    mutating func shareRelays() {
+        set.isSite = true
+        set.relays = set.relays.map { own in
+            var relay = Relay(own.device, isShared: true, safeLevel: own.safeLevel, timeout: own.timeout)
+            relay.protections = own.protections
+            relay.address = own.address
+            return relay
+        }
+        restart()
+    }
+
     /// The gateway has a peer from now on, which never answers.
     mutating func losePeer() { _ = duties.step(.peers(alive: [], known: ["south"]), now: now) }
 

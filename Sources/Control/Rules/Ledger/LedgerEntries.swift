@@ -122,7 +122,7 @@ package struct SiteNotification: Hashable, Sendable {
 struct Demand: Hashable, Sendable {
     var device: String
     /// The gateway whose relay is meant, if several may have one of that name.
-    let board: String?
+    var board: String?
     let isOn: Bool
     var maintains = false
     /// For people: `alarm frost`.
@@ -142,7 +142,7 @@ struct ControlPhase: Hashable, Sendable {
     var control: String
     var device: String
     /// `nil` for a relay that several gateways reach.
-    let board: String?
+    var board: String?
     var state = State.running
     /// The time that it has run, or rested, before this entry.
     var used = Duration.zero

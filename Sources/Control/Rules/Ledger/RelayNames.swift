@@ -1,6 +1,6 @@
 import Duties
 
-/// Lets overrides, runs and lockouts follow a relay through a renaming.
+/// Lets overrides, runs and lockouts follow a relay through a renaming, and from its board into a site.
 ///
 /// Each gateway records the ``RelayAddress`` of each name that it uses. An entry means the hardware that had its name
 /// when the entry was made, and the ``LedgerIndex`` shows it under this gateway's name for that hardware. No entry is
@@ -11,7 +11,7 @@ struct RelayNames: Sendable {
     /// The oldest first.
     let records: [Record]
     private let gateway: String
-    /// The names of the relays that have had several.
+    /// The names of the relays that have had several, or have been those of one board and of the site.
     private var changed: Set<String> = []
 
     init(_ ledger: RuleLedger, gateway: String) {
@@ -20,12 +20,12 @@ struct RelayNames: Sendable {
             guard case .record(let record) = entry.content, record.kind == .address else { return nil }
             return (entry, record)
         }
-        var names: [String: String] = [:]
+        var known: [String: RelayRecord] = [:]
         for (_, record) in records {
-            guard let other = names.updateValue(record.device, forKey: record.detail), other != record.device else {
-                continue
-            }
-            changed.formUnion([other, record.device])
+            guard let other: RelayRecord = known.updateValue(record, forKey: record.detail),
+                other.device != record.device || (other.board == nil) != (record.board == nil)
+            else { continue }
+            changed.formUnion([other.device, record.device])
         }
     }
 
@@ -34,13 +34,23 @@ struct RelayNames: Sendable {
         guard !changed.isEmpty else { return entry }
         var result = entry
         result.content = entry.content.renaming { device, board in
-            guard changed.contains(device), let meant = record(of: device, board: board, for: entry)?.content else {
-                return device
+            guard changed.contains(device), var meant = record(of: device, board: board, for: entry)?.content else {
+                return
+            }
+            if hasBecomeShared(meant) {
+                meant.board = nil
+                board = nil
             }
             let same = records.filter { $0.content.detail == meant.detail && $0.content.board == meant.board }
-            return (same.last { $0.entry.author == gateway } ?? same.last)?.content.device ?? device
+            device = (same.last { $0.entry.author == gateway } ?? same.last)?.content.device ?? device
         }
         return result
+    }
+
+    /// Returns `true` if the board of a relay has since recorded it as one that several gateways reach.
+    private func hasBecomeShared(_ record: RelayRecord) -> Bool {
+        let newest: Record? = records.last { $0.entry.author == record.board && $0.content.detail == record.detail }
+        return newest.map { $0.content.board == nil } ?? false
     }
 
     /// The record of the hardware that an entry means by a name.
@@ -73,7 +83,6 @@ struct RelayNames: Sendable {
                     if let record = names.record(of: device, board: board, for: entry) {
                         needed.insert(record.entry.id)
                     }
-                    return device
                 }
             }
             let peers = step.duties.knownPeers.filter { $0 != step.name }
@@ -84,11 +93,17 @@ struct RelayNames: Sendable {
 }
 
 extension RuleLedger.Content {
-    /// - Parameter name: Gets each relay that it names, and the board if it names one too.
-    fileprivate func renaming(_ name: (String, String?) -> String) -> Self {
+    /// - Parameter rename: Gets each relay that it names, and the board if it names one too. It may change both.
+    fileprivate func renaming(_ rename: (inout String, inout String?) -> Void) -> Self {
+        func name(_ device: String, _ board: String?) -> String {
+            var device: String = device
+            var board: String? = board
+            rename(&device, &board)
+            return device
+        }
         func renamed(_ demand: Demand) -> Demand {
             var demand = demand
-            demand.device = name(demand.device, demand.board)
+            rename(&demand.device, &demand.board)
             return demand
         }
         switch self {
@@ -96,17 +111,17 @@ extension RuleLedger.Content {
         case .override(let demand, let length): return .override(renamed(demand), length: length)
         case .switched(let demand, let isRelease): return .switched(renamed(demand), isRelease: isRelease)
         case .alarm(var alarm):
-            alarm.demand = alarm.demand.map(renamed)
             if let device = alarm.clearCommand.first { alarm.clearCommand[0] = name(device, alarm.demand?.board) }
+            alarm.demand = alarm.demand.map(renamed)
             return .alarm(alarm)
         case .phase(var phase):
-            phase.device = name(phase.device, phase.board)
+            rename(&phase.device, &phase.board)
             return .phase(phase)
         case .relay(var state):
             state.device = name(state.device, nil)
             return .relay(state)
         case .record(var record) where record.kind != .address:
-            record.device = name(record.device, record.board)
+            rename(&record.device, &record.board)
             return .record(record)
         case .record, .mark, .silence, .event, .notification, .sent, .fault, .toldFault, .confirmed: return self
         }

@@ -28,7 +28,7 @@ struct RelayRecord: Hashable, Sendable {
     let kind: Kind
     var device: String
     /// `nil` for a relay that several gateways reach.
-    let board: String?
+    var board: String?
     /// The time from the event to this entry.
     var delay = Duration.zero
     /// The number of trips in a row.
