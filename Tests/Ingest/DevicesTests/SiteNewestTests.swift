@@ -56,6 +56,13 @@ import Testing
         #expect(device.process([routed("12", at: 3), routed("12", at: 4)], now: start).readings.count == stored)
     }
 
+    @Test func `messages that are taken over are stored, as a peer may have stored one between them`() {
+        var device = DeviceState(id: id, createdAt: start)
+        var late = [routed("12", at: 1), routed("12", at: 3)]
+        for place in late.indices { late[place].takenOverAt = stamp(9000).uptime }
+        #expect(device.process(late + [routed("12", at: 10), routed("12", at: 11)], now: start).readings.count == 3)
+    }
+
     @Test(arguments: [(4.0, 1), (12, 0)])
     func `a value is stored if a peer has stored another from a second topic`(ofPeer: Double, stored: Int) {
         var device = DeviceState(id: id, createdAt: start)

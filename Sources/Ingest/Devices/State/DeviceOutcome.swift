@@ -14,6 +14,8 @@ package struct RoutedMessage: Sendable {
     package let delay: Duration?
     /// Those of the message's `[[device]]` element.
     package let rules: [ValueRule]
+    /// The uptime at which this gateway has taken the message over. Until then, peers may have stored others.
+    package var takenOverAt: Microseconds?
 
     package init(
         message: Message, decoder: any Decoder, stamp: Stamp, isQueued: Bool = false, delay: Duration? = nil,

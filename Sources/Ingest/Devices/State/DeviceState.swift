@@ -136,6 +136,7 @@ package struct DeviceState: Sendable {
             let earlierReports = outcome.sourceReports.count
             let rules = input.rules.apply(to: &decoded)
             declared.add(decoded.traits, rules: input.rules)
+            if let time: Microseconds = input.takenOverAt { leaveToPeer(topic: input.message.topic, at: time) }
             if input.message.isRetained {
                 remember(decoded, rules, input, newest: newest, memory: memory, &outcome)
             } else {

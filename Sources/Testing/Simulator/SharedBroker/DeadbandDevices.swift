@@ -15,13 +15,14 @@ struct DeadbandDevices {
     private var devices: [DeviceID: DeviceState] = [:]
 
     /// Returns `true` if the device drops the message.
-    mutating func process(_ message: SiteMessage, for id: DeviceID, now: MonotonicInstant) -> Bool {
+    mutating func process(_ message: SiteMessage, for id: DeviceID, takenOverAt: Int64?, now: MonotonicInstant) -> Bool {
         let stamp: Stamp = Stamp(
             boot: BootID(high: 0, low: 0), uptime: Self.uptime(message.publishedAt), wallOffset: Microseconds(0),
             isTrusted: true)
-        let input: RoutedMessage = RoutedMessage(
+        var input: RoutedMessage = RoutedMessage(
             message: Message(topic: message.topic, payload: Array("\(message.level)".utf8)), decoder: NumberDecoder(),
             stamp: stamp, rules: Self.rules)
+        input.takenOverAt = takenOverAt.map(Self.uptime)
         return devices[id, default: DeviceState(id: id, createdAt: now)].process([input], now: now).readings.isEmpty
     }
 

@@ -124,12 +124,14 @@ extension World {
         let (batch, messages) = link.toTake.removeFirst()
         let claims = link.broker.dequeue(batch, messages, now: now(gateway)).map(\.payload)
         traceLine("gateway \(gateway.index) takes over \(claims.map { "#\($0.message)" })")
-        submit(claims, marks: claims.map { _ in nil }, batch: batch, of: gateway, site) { link.takeover = $0 }
+        submit(claims, marks: claims.map { _ in nil }, batch: batch, isTakeover: true, of: gateway, site) {
+            link.takeover = $0
+        }
     }
 
     private func submit(
-        _ claims: [SiteLink.Claim], marks: [DeliveryMark?], batch: BatchID?, of gateway: SimulatedGateway,
-        _ site: SharedSite, begin: (SiteLink.Commit) -> Void
+        _ claims: [SiteLink.Claim], marks: [DeliveryMark?], batch: BatchID?, isTakeover: Bool = false,
+        of gateway: SimulatedGateway, _ site: SharedSite, begin: (SiteLink.Commit) -> Void
     ) {
         if isClusterDisturbed { site.record.noteDisturbance(time...time) }
         let first = site.copies.count
@@ -141,7 +143,8 @@ extension World {
             if let link: SiteLink = gateway.process?.site {
                 copy.unwritableSince = link.unwritableSince
                 copy.isWithinDeadband = link.deadbands.process(
-                    site.messages[claim.message], for: claim.device, now: now(gateway))
+                    site.messages[claim.message], for: claim.device,
+                    takenOverAt: isTakeover && !has(.privateDeadband) ? time : nil, now: now(gateway))
             }
             site.copies.append(copy)
             // The checks of sinks count by device, and expect each device at one gateway.

@@ -218,7 +218,8 @@ actor BrokerFeed {
         defer { end() }
         var work = BatchWork(messages: messages.count)
         // A reload may have removed the route, but the message has arrived when it existed.
-        for (index, message) in messages.enumerated() { add(message.payload, at: index, &work) }
+        let now: Microseconds = clock.stamp.uptime
+        for (index, message) in messages.enumerated() { add(message.payload, at: index, takenOverAt: now, &work) }
         await decode(&work)
         let entries = work.entries(of: reader.key) { _ in nil }
         if !entries.isEmpty || !work.counts.isEmpty {
@@ -309,7 +310,7 @@ actor BrokerFeed {
         return share
     }
 
-    private func add(_ claim: Claim, at place: Int, _ work: inout BatchWork) {
+    private func add(_ claim: Claim, at place: Int, takenOverAt: Microseconds? = nil, _ work: inout BatchWork) {
         if let mark = claim.mark { work.stamps[place].append(mark) }
         guard let device = claim.device else { return }
         let inbound = claim.inbound
@@ -320,9 +321,10 @@ actor BrokerFeed {
             return reject(Rejection(.tooLarge, detail), of: device, &work)
         }
         func add(for device: DeviceID, _ decoder: any Decoder) {
-            let message = RoutedMessage(
+            var message: RoutedMessage = RoutedMessage(
                 message: inbound.message, decoder: decoder, stamp: claim.time.stamp, isQueued: claim.time.isQueued,
                 delay: claim.time.delay, rules: route.device.rules)
+            message.takenOverAt = takenOverAt
             work.add(message, at: place, for: device, configured: route.device)
         }
         add(for: device, claim.decoder ?? route.decoder)
