@@ -165,7 +165,16 @@ extension World {
         rotateKey(at: first, skipping: members.filter { !nodes.contains($0) })
     }
 
+    /// The only card with the new key was lost before a peer had fetched it. The operator aborts that rotation.
+    private func abortRotationWithoutKey() {
+        guard hasKeys, let first: SimulatedGateway = present.first,
+            present.allSatisfy({ $0.process?.core.cluster?.keyRotation?.state.rotation?.stage == .lacking })
+        else { return }
+        step(first, .keys(.abort))
+    }
+
     func checkKeys() {
+        abortRotationWithoutKey()
         repeatForgottenRotation()
         skipLostGateways()
         waitUntil(within: Self.keyTime) { $0.openKeyChange == nil }
