@@ -27,8 +27,10 @@ package struct InboundMessage: Sendable {
     package let arrival: MonotonicInstant
     /// The broker has, or may have, sent it on an earlier connection, even if it was not delivered from there.
     package var wasInFlight = false
-    /// `nil` unless the broker's plugin has stamped it.
+    /// `nil` unless the broker's plugin has stamped it, and for a retained message.
     package var stamp: ReceivedStamp?
+    /// The stamp that a retained message got when it was published. It only dates the value.
+    package var retainedStamp: ReceivedStamp?
     var claimedStamp: ClaimedStamp?
 }
 

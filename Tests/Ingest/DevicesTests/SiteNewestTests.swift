@@ -25,9 +25,11 @@ import Testing
     private func routed(_ payload: String, at seconds: Int64, retained: Bool = false, hasStamp: Bool = false)
         -> RoutedMessage
     {
-        RoutedMessage(
+        var input = RoutedMessage(
             message: message(payload, retained: retained), decoder: NumberDecoder(), stamp: stamp(seconds * 1000),
-            delay: hasStamp ? .seconds(1) : nil, rules: rules)
+            rules: rules)
+        if hasStamp { input.retainedSince = input.stamp }
+        return input
     }
 
     private func reading(_ value: Double, at seconds: Int64, deviceTime: UnixTime? = nil) -> Reading {

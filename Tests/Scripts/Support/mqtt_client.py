@@ -24,8 +24,8 @@ class Client:
         assert length < 128
         return kind, self.input.read(length)
 
-    def publish(self, topic, payload, qos=0):
-        self.send(PUBLISH | qos << 1, string(topic) + b"\0\1" * qos + str(payload).encode())
+    def publish(self, topic, payload, qos=0, retain=False):
+        self.send(PUBLISH | qos << 1 | retain, string(topic) + b"\0\1" * qos + str(payload).encode())
         assert qos == 0 or self.read()[0] == PUBACK
 
     def subscribe(self, topic):

@@ -16,6 +16,8 @@ package struct RoutedMessage: Sendable {
     package let rules: [ValueRule]
     /// The uptime at which this gateway has taken the message over. Until then, peers may have stored others.
     package var takenOverAt: Microseconds?
+    /// When the broker got a retained message, if that has a stamp.
+    package var retainedSince: Stamp?
 
     package init(
         message: Message, decoder: any Decoder, stamp: Stamp, isQueued: Bool = false, delay: Duration? = nil,

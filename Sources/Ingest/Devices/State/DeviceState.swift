@@ -338,7 +338,7 @@ package struct DeviceState: Sendable {
             }
             let name: Series = series[slot].series
             let arrived: Reading = Reading(
-                series: name, stamp: stamp, value: measurement.value, quality: .stale,
+                series: name, stamp: input.retainedSince ?? stamp, value: measurement.value, quality: .stale,
                 deviceTime: measurement.deviceTime)
             let last: Reading? = [series[slot].latest, newest[name]].compactMap(\.self).max {
                 $0.stamp.wall < $1.stamp.wall
@@ -349,7 +349,7 @@ package struct DeviceState: Sendable {
                 continue
             }
             let value: RetainedValue = RetainedValue(
-                arrived, hasStamp: input.delay != nil, earlier: memory?.value(of: name), newest: last,
+                arrived, hasStamp: input.retainedSince != nil, earlier: memory?.value(of: name), newest: last,
                 rule: rules.isEmpty ? nil : rules[index])
             adopt(value, in: slot, memory: memory, &outcome)
         }

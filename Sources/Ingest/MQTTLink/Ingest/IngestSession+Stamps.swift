@@ -6,18 +6,18 @@ import Model
 extension IngestSession {
     /// Returns the messages of a closed batch with their genuine stamps.
     func verified(_ batch: OpenBatch) -> [InboundMessage] {
-        guard batch.hasStamps else {
-            let isTelling = !hasSeenStamp && batch.messages.contains { !$0.message.isRetained }
-            if isTelling, link.status.stamps != .oldProtocol { report(.absent) }
-            return batch.messages
-        }
+        // A broker retains stamped messages also after it has lost its plugin.
+        let hasLiveStamp: Bool = batch.messages.contains { $0.claimedStamp != nil && !$0.message.isRetained }
+        let isTelling = !hasLiveStamp && !hasSeenStamp && batch.messages.contains { !$0.message.isRetained }
+        if isTelling, link.status.stamps != .oldProtocol { report(.absent) }
+        guard batch.hasStamps else { return batch.messages }
         verifier.prepare(settings, on: thread)
         if let time = verifier.lostSince.take() { link.events(.queueLost(since: time)) }
         var messages = batch.messages
         if verifier.verify(&messages) > 0 {
             hasSeenStamp = true
             report(.verified)
-        } else if !verifier.hasNotice {
+        } else if hasLiveStamp, !verifier.hasNotice {
             report(.unverified)
         }
         return messages

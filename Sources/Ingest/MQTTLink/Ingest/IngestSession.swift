@@ -139,7 +139,7 @@ final class IngestSession: ConnectionOwner {
             qos: packet.qos, isRedelivery: kind.isRedelivery, isFurtherCopy: kind.isFurtherCopy,
             isQueued: kind.isQueued, hasRestartedID: kind.hasRestartedID,
             oversize: isOversize ? length : 0, arrival: arrival, wasInFlight: kind.wasInFlight,
-            claimedStamp: link.gate == nil || message.retain ? nil : properties.stamp(of: message))
+            claimedStamp: link.gate == nil ? nil : properties.stamp(of: message))
         batch.append(inbound, isResent: kind.isResent)
         if !message.retain { renewal.received(qos: packet.qos, isQueued: kind.isQueued, wasInFlight: kind.wasInFlight) }
     }

@@ -1,3 +1,4 @@
+import Devices
 import Environment
 import Glibc
 import LogFormat
@@ -67,15 +68,20 @@ struct StampVerifier {
     }
 
     /// Gives the messages with genuine stamps their ``InboundMessage/stamp``, and returns how many those are.
+    /// Retained messages do not count, and get their ``InboundMessage/retainedStamp``.
     mutating func verify(_ messages: inout [InboundMessage]) -> Int {
         guard let notice = plugin?.notice, var clock = plugin?.clock else { return 0 }
         let stamps = messages.map { $0.claimedStamp?.verified(by: notice) }
-        for case (let index, let stamp?) in stamps.enumerated() {
+        for case (let index, let stamp?) in stamps.enumerated() where !messages[index].message.isRetained {
             clock.observe(stamp, arrival: messages[index].arrival)
         }
         var count = 0
         for case (let index, let stamp?) in stamps.enumerated() {
             let received = clock.date(stamp, arrival: messages[index].arrival)
+            guard !messages[index].message.isRetained else {
+                messages[index].retainedStamp = received
+                continue
+            }
             if !messages[index].isQueued, received.age.map({ $0 > Self.liveAge }) ?? false { isDoubtful = true }
             messages[index].stamp = received
             count += 1

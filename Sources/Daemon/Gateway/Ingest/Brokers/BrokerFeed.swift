@@ -133,7 +133,7 @@ actor BrokerFeed {
     }
 
     private func times(of batch: LinkBatch) async -> [MessageTime] {
-        let needsAnchors = batch.messages.contains { $0.stamp.map { $0.age == nil } ?? false }
+        let needsAnchors = batch.messages.contains { ($0.stamp ?? $0.retainedStamp).map { $0.age == nil } ?? false }
         let anchors = needsAnchors ? await gateway.read { $0.ring.clock.anchors } : []
         return MessageTime.all(of: batch, now: clock.now, stamp: clock.stamp, anchors: anchors)
     }
@@ -325,6 +325,7 @@ actor BrokerFeed {
                 message: inbound.message, decoder: decoder, stamp: claim.time.stamp, isQueued: claim.time.isQueued,
                 delay: claim.time.delay, rules: route.device.rules)
             message.takenOverAt = takenOverAt
+            message.retainedSince = claim.time.retainedSince
             work.add(message, at: place, for: device, configured: route.device)
         }
         add(for: device, claim.decoder ?? route.decoder)

@@ -11,6 +11,8 @@ struct MessageTime: Sendable {
     var isQueued: Bool
     /// `nil` unless the message has a stamp that says when it reached the broker.
     var delay: Duration?
+    /// See ``RoutedMessage/retainedSince``.
+    var retainedSince: Stamp?
 
     /// A stamped message counts as queued after this delay if it came right after the connection, and otherwise after
     /// ``lateness``.
@@ -23,13 +25,12 @@ struct MessageTime: Sendable {
     static func all(of batch: LinkBatch, now: MonotonicInstant, stamp: Stamp, anchors: [ClockAnchor]) -> [MessageTime] {
         var times = batch.messages.map { inbound in
             let arrival = stamp.earlier(by: Microseconds(inbound.arrival.duration(to: now).nanoseconds / 1000))
-            guard let received = inbound.stamp else { return MessageTime(stamp: arrival, isQueued: inbound.isQueued) }
+            guard let received = inbound.stamp else {
+                let since: Stamp? = inbound.retainedStamp.map { time(ofRetained: $0, arrival: arrival, anchors) }
+                return MessageTime(stamp: arrival, isQueued: inbound.isQueued, retainedSince: since)
+            }
             guard let time = received.time(arrival: arrival, anchors: anchors) else {
-                guard inbound.message.isRetained else { return MessageTime(stamp: arrival, isQueued: true) }
-                // It gives no reading, and must not seem new because it is too old to be dated exactly.
-                let age: Int64 = max(0, arrival.wall.rawValue - received.stamp.time.rawValue)
-                return MessageTime(
-                    stamp: arrival.earlier(by: Microseconds(age * 1000)), isQueued: true, delay: .milliseconds(age))
+                return MessageTime(stamp: arrival, isQueued: true)
             }
             let delay = Duration.microseconds(max(0, arrival.uptime.rawValue - time.uptime.rawValue))
             let isQueued = received.age == nil || delay > (inbound.isQueued ? queueTime : lateness)
@@ -39,6 +40,12 @@ struct MessageTime: Sendable {
             keepOrder(&times, batch)
         }
         return times
+    }
+
+    /// A retained message gives no reading, and must not seem new because it is too old to be dated exactly.
+    private static func time(ofRetained received: ReceivedStamp, arrival: Stamp, _ anchors: [ClockAnchor]) -> Stamp {
+        let age: Int64 = max(0, arrival.wall.rawValue - received.stamp.time.rawValue)
+        return received.time(arrival: arrival, anchors: anchors) ?? arrival.earlier(by: Microseconds(age * 1000))
     }
 
     /// A will has no stamp. With the time of its arrival, it would seem to be later than the `Online` that follows it
