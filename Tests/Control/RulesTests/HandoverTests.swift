@@ -11,9 +11,10 @@ import Testing
         var drive: RelayDrive
         var now = Duration.zero
 
-        init(canBeAsked: Bool = true) {
+        init(canBeAsked: Bool = true, timer: Duration? = nil) {
             var relay = Relay("pump", isShared: true, safeLevel: false, timeout: .seconds(5))
             relay.canBeAsked = canBeAsked
+            relay.protections.deadManTimer = timer
             drive = RelayDrive(relay, lastReport: nil, now: now)
             drive.receive(.notReadyReason(nil), now: now)
             drive.receive(.state(isOn: true), now: now)
@@ -59,6 +60,11 @@ import Testing
     @Test func `a relay that ignores the question gets its state while the network works`() {
         var successor = Successor()
         #expect(successor.want(true, for: 21, hasNetwork: true) == ["ask", "ask", "ask", "ask", "on"])
+    }
+
+    @Test func `such a relay gets it before its timer runs out`() {
+        var successor = Successor(timer: .seconds(30))
+        #expect(successor.want(true, for: 9, hasNetwork: true) == ["ask", "ask", "on"] && successor.drive.mayRenewTimer)
     }
 
     private func heating() -> LoneRules {

@@ -244,7 +244,7 @@ struct RelayDrive: Sendable {
         var goal: Goal? = goal
         if takeover.takeAnswer(), reported == true, goal?.gate.hold == nil { goal?.gate = .unlessReported }
         guard notReadyReason == nil,
-            takeover.scheduleQuestion(timeout: relay.timeout, hasNetwork: hasNetwork, now: now)
+            takeover.scheduleQuestion(to: relay, hasNetwork: hasNetwork, now: now)
         else { return pursue(goal, run: run, now: now) }
         answers.expect(now: now)
         outdateReport()

@@ -8,7 +8,7 @@
 /// | any | a peer switches the relay, and it runs | due |
 /// | due | the relay is in reach | asked, again after each timeout |
 /// | asked | a report | answered |
-/// | asked | no report for 20 s, although the network works | over |
+/// | asked | no report for 20 s or a quarter of its dead man's timer, although the network works | over |
 /// | any | the relay is wanted off | over |
 struct Takeover: Sendable {
     private enum State {
@@ -52,13 +52,15 @@ struct Takeover: Sendable {
     /// Returns `true` if the relay must be asked now. Call it only while that is possible.
     ///
     /// - Parameter hasNetwork: `true` if a peer or another device answers this gateway.
-    mutating func scheduleQuestion(timeout: Duration, hasNetwork: Bool, now: Duration) -> Bool {
+    mutating func scheduleQuestion(to relay: Relay, hasNetwork: Bool, now: Duration) -> Bool {
+        // Nothing renews the timer meanwhile.
+        let patience: Duration = min(Self.patience, relay.protections.deadManTimer.map { $0 / 4 } ?? Self.patience)
         switch state {
         case .due: state = .asked(first: now, last: now)
-        case .asked(let first, _) where hasNetwork && now - first >= Self.patience:
+        case .asked(let first, _) where hasNetwork && now - first >= patience:
             state = .over
             return false
-        case .asked(let first, let last) where now - last >= timeout: state = .asked(first: first, last: now)
+        case .asked(let first, let last) where now - last >= relay.timeout: state = .asked(first: first, last: now)
         case .asked, .over, .answered: return false
         }
         return true
