@@ -229,8 +229,8 @@ final class IngestLinks: Sendable {
         let link = IngestLink(
             settings: settings, filters: routes.subscriptions,
             held: held, seed: shared.seed, away: shared.away,
-            // They show the rules whether a change was missed.
-            repeatsRetained: configuration.monitoring.hasRules, gate: reader.gate,
+            // They show whether a change was missed.
+            repeatsRetained: true, gate: reader.gate,
             events: { event in
                 tell(event)
                 switch event {
