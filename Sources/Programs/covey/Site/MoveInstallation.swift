@@ -54,16 +54,16 @@ struct MoveInstallation {
     func installAtRestart(replaceLocal: () throws -> Void) throws {
         let canStart: Bool = ServiceCommand.canStart(path)
         let before: String? = try? File.readText(path, limit: 4 << 20)
-        let stored: StoredSite = StoredSite(local)
-        // A gateway writes to the folder of its site files.
-        let mustStop: Bool = canStart && stored.hasVersions
-        if mustStop { ServiceCommand.stop() }
+        // A stopping gateway reads `covey.toml`, and would switch off the relays that have left it.
+        if canStart { ServiceCommand.stop() }
         let version: SiteVersion.Key
-        do { version = try stored.hold(siteText, files: files, path: siteName) } catch {
-            if mustStop { try report.restartService() }
+        do {
+            version = try StoredSite(local).hold(siteText, files: files, path: siteName)
+            try replaceLocal()
+        } catch {
+            if canStart, !ServiceCommand.isRunning { _ = ServiceCommand.restart() }
             throw error
         }
-        try replaceLocal()
         guard canStart else { return }
         let client: DaemonClient = DaemonClient(path: local.api.socket)
         do { try SiteChange(client: client).follow(version.description, advises: false) } catch {
