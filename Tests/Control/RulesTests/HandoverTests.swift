@@ -64,7 +64,8 @@ import Testing
 
     @Test func `such a relay gets it before its timer runs out`() {
         var successor = Successor(timer: .seconds(30))
-        #expect(successor.want(true, for: 9, hasNetwork: true) == ["ask", "ask", "on"] && successor.drive.mayRenewTimer)
+        #expect(
+            successor.want(true, for: 9, hasNetwork: true) == ["ask", "ask", "on"] && successor.drive.mayRenewTimer)
     }
 
     private func heating() -> LoneRules {

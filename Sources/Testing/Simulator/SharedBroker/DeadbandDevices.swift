@@ -15,7 +15,8 @@ struct DeadbandDevices {
     private var devices: [DeviceID: DeviceState] = [:]
 
     /// Returns `true` if the device drops the message.
-    mutating func process(_ message: SiteMessage, for id: DeviceID, takenOverAt: Int64?, now: MonotonicInstant) -> Bool {
+    mutating func process(_ message: SiteMessage, for id: DeviceID, takenOverAt: Int64?, now: MonotonicInstant) -> Bool
+    {
         let stamp: Stamp = Stamp(
             boot: BootID(high: 0, low: 0), uptime: Self.uptime(message.publishedAt), wallOffset: Microseconds(0),
             isTrusted: true)
