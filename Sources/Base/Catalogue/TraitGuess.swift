@@ -21,7 +21,8 @@ struct TraitGuess {
     private func has(_ parts: String...) -> Bool { parts.contains(where: metric.containsBytes) }
     private func hasWord(_ list: String...) -> Bool { !words.isDisjoint(with: list) }
 
-    var isDaily: Bool { has("today", "daily", "drain_piezo") || hasWord("day") }
+    /// The word `day` alone may also name a tariff. `drain_piezo` is the daily rain of an Ecowitt station.
+    var isDaily: Bool { has("today", "daily", "drain_piezo") }
     private var isStock: Bool { has("remaining", "capacity", "stored", "level", "tank") }
     private var isRain: Bool { hasWord("rain", "rainfall", "precipitation") || has("rainin", "rainmm", "drain_piezo") }
 
@@ -55,7 +56,7 @@ struct TraitGuess {
         // Amounts of one period, and settings.
         if has("yesterday", "period", "previous", "forecast") || hasWord("last", "max", "min", "limit") { return .held }
         if hasWord("net") { return .netCounter }
-        let hasPeriod = isDaily || has("weekly", "monthly", "yearly", "session", "event") || hasWord("month")
+        let hasPeriod = isDaily || has("weekly", "monthly", "yearly", "session", "event") || hasWord("day", "month")
         return hasPeriod || isRain && !has("total") ? .resettingCounter : .counter
     }
 

@@ -35,8 +35,8 @@ package struct CounterFilter: Sendable {
     private let burstRate: Double?
     /// Set if the name of the series says that it begins again each day.
     private let dailyZone: TimeZoneRules?
-    /// The hours of the owner's corrections.
-    private let exchanges: [ClosedRange<Int64>]
+    /// The hours of the corrections.
+    private var exchanges: [ClosedRange<Int64>]
     private let countedLeaps: [ClosedRange<Int64>]
 
     private var history: MeterHistory
@@ -50,8 +50,10 @@ package struct CounterFilter: Sendable {
     private var departures: [Departure] = []
     private var markCount = 0
     private var rowOfLastLeap = 0
-    /// The largest step so far of each exchange.
-    private var exchangeSteps: [ClosedRange<Int64>: (size: Double, section: Int)] = [:]
+    /// The largest steps so far of each period, one for each of its exchanges.
+    private var exchangeSteps: [ClosedRange<Int64>: [(size: Double, section: Int)]] = [:]
+    /// `true` from a stale value that would have lowered the counter until the next live one.
+    private var skipsStaleValues: Bool = false
     /// The hour of the first value that has a window.
     private var entryHour: Int64?
     /// The first hour whose use the values from the first window on may have changed; `nil` if they rise evenly.
@@ -61,32 +63,41 @@ package struct CounterFilter: Sendable {
     package init(
         _ kind: SeriesKind, of meaning: SeriesMeaning, corrections: [Correction] = [], zone: TimeZoneRules?
     ) {
-        func hours(of action: Correction.Action) -> [ClosedRange<Int64>] {
-            corrections.filter { $0.action == action }.map {
-                let first = ($0.times.lowerBound - 1).flooredDivision(by: Self.hourLength)
-                return first...($0.times.upperBound - 1).flooredDivision(by: Self.hourLength)
-            }
-        }
         self.kind = kind
         rollover = meaning.rollover
         burstRate = Allowance.burstRate(in: meaning.unit)
         dailyZone = meaning.isDaily ? zone : nil
-        exchanges = hours(of: .exchange)
-        countedLeaps = hours(of: .count)
-        history = MeterHistory(kind)
+        exchanges = corrections.filter { $0.action == .exchange }.map { Self.hours(of: $0.times) }
+        countedLeaps = corrections.filter { $0.action == .count }.map { Self.hours(of: $0.times) }
+        history = MeterHistory(kind, burstRate: burstRate)
+    }
+
+    private static func hours(of times: Range<Int64>) -> ClosedRange<Int64> {
+        (times.lowerBound - 1).flooredDivision(by: hourLength)...(times.upperBound - 1).flooredDivision(by: hourLength)
     }
 
     // MARK: Input
 
+    /// - Parameter periods: In the milliseconds of ``Place``. They apply to the newest value, and to later ones.
+    package mutating func setExchanges(_ periods: [Range<Int64>]) { exchanges = periods.map(Self.hours) }
+
     package mutating func add(_ level: Levels.Level, at place: Place) {
         guard level.value >= 0 || kind == .netCounter else { return }
+        let previous: CounterMark? = candidate ?? accepted
+        let isStale: Bool = level.origin == .stale && kind != .netCounter
+        skipsStaleValues = isStale && (skipsStaleValues || level.value < previous?.value ?? 0)
+        guard !skipsStaleValues else { return }
         if let mark = candidate, place.hour - mark.firstHour > Self.horizon { judgeCandidate() }
         if place.window != nil, entryHour == nil { entryHour = place.hour }
         history.add(level.value, hour: place.hour)
-        let next = CounterMark(level: level, place: place, row: history.position, lastHour: place.hour)
+        // A stale value does not show that time has passed.
+        var next = CounterMark(
+            level: level, place: place, row: history.position,
+            lastHour: isStale ? previous?.lastHour ?? place.hour : place.hour, changedHour: place.hour)
+        if let previous, previous.value == next.value, next.value > 0 { next.changedHour = previous.changedHour }
         guard let mark = candidate else { return candidate = next }
         if level.value == mark.value, !isReset(between: mark, and: next) {
-            candidate?.lastHour = place.hour
+            candidate?.lastHour = next.lastHour
             candidate?.isRepeated = true
             if !mark.hasLasted, let accepted, !isSteady(mark, after: accepted) { noteRevision(from: mark.firstHour) }
             return
@@ -114,7 +125,7 @@ package struct CounterFilter: Sendable {
     }
 
     /// Returns the use of a window, which later values no longer change. Call it in the order of the windows.
-    package mutating func report(_ window: Int64) -> (amount: Double, doubts: [Doubt]) {
+    package mutating func report(_ window: Int64) -> WindowUse {
         if candidate?.place.window == window { judgeCandidate() }
         return ledger.report(window)
     }
@@ -125,7 +136,7 @@ package struct CounterFilter: Sendable {
 
     private mutating func judge(_ mark: CounterMark, next: CounterMark?) {
         markCount += 1
-        guard let last = accepted else { return accepted = mark }
+        guard let last = accepted else { return credit(0, to: mark) }
         guard !exchanges.isEmpty, !mark.level.isGradual,
             let period = exchanges.first(where: { $0.lowerBound <= mark.firstHour && $0.upperBound >= last.lastHour })
         else { return judge(mark, after: last, next: next) }
@@ -133,13 +144,17 @@ package struct CounterFilter: Sendable {
         let section = ledger.beginSection()
         judge(mark, after: last, next: next, isExchange: true)
         _ = ledger.beginSection()
-        let size = (mark.value - last.value).magnitude
-        guard accepted?.value == mark.value, size > exchangeSteps[period]?.size ?? 0 else { return }
-        // The owner knows the time only roughly, so the largest step of the period is the exchange.
-        if let smaller = exchangeSteps.updateValue((size, section), forKey: period) {
-            ledger.voidSections.remove(smaller.section)
-        }
+        guard accepted?.value == mark.value, mark.value != last.value else { return }
+        // The time is known only roughly, so the largest step of the period is the exchange.
+        var steps: [(size: Double, section: Int)] = exchangeSteps[period] ?? []
+        steps.append(((mark.value - last.value).magnitude, section))
+        steps.sort { $0.size > $1.size }
         ledger.voidSections.insert(section)
+        if steps.count > exchanges.count(where: { $0 == period }) {
+            ledger.voidSections.remove(steps.removeLast().section)
+        }
+        exchangeSteps[period] = steps
+        guard ledger.voidSections.contains(section) else { return }
         lastRate = rate
         departures = []
     }
@@ -148,33 +163,39 @@ package struct CounterFilter: Sendable {
         _ mark: CounterMark, after last: CounterMark, next: CounterMark?, isExchange: Bool = false
     ) {
         let isTurning = kind != .netCounter && next.map { $0.value < mark.value && mark.value != last.value } == true
-        if !isTurning, isSteady(mark, after: last) { return count(mark.value - last.value, to: mark, after: last) }
+        if !isTurning, !departures.contains(where: { $0.mayEnd(from: last, to: mark) }), isSteady(mark, after: last) {
+            return count(mark.value - last.value, to: mark, after: last)
+        }
+        let isInDip: Bool = kind != .netCounter && departures.contains { $0.isDip(at: last) && $0.isDip(at: mark) }
         let step = CounterStep(
             kind: kind, rollover: rollover, last: last, mark: mark, next: next, lastRate: lastRate,
-            allowance: allowance(from: last, to: mark), resetTime: resetTime(before: mark),
-            totalBeforeReset: totalBeforeReset)
+            allowance: allowance(from: last, to: mark), isInDip: isInDip,
+            resetTime: resetTime(before: mark), totalBeforeReset: totalBeforeReset)
         let verdict = step.verdict
         let departure = isExchange ? nil : departure(endedBy: step)
         noteRevision(from: departure.map { departures[$0].first.firstHour } ?? mark.firstHour)
-        if case .ignored(let doubt) = verdict {
+        if let departure { return takeBack(from: departure, step) }
+        switch verdict {
+        case .ignored(let doubt):
+            ledger.credit(0, from: last.value, to: last.value, in: mark.place.window)
             note(doubt, step.size, at: mark)
             // The use during the misreading goes to the window of the next value.
             if let doubt, next?.place.window != mark.place.window {
                 ledger.note(mark.doubt(doubt, step.size), in: next?.place.window)
             }
             return
-        }
-        if let departure { return takeBack(from: departure, step) }
-        switch verdict {
-        case .ignored: break
         case .restarted(let doubt):
             if last.value > 0 { totalBeforeReset = last.value }
-            // Misreadings may have hidden the reset, and have counted a part of the new total.
-            let counted = doubt == .reset && departures.last?.ownUse == 0 ? departures.last?.laterUse : nil
             departures = []
-            credit(max(mark.value - (counted ?? 0), 0), to: mark)
+            credit(mark.value, to: mark)
             note(doubt, step.size, at: mark)
-        case .counted(let amount, let doubt):
+        case .counted(var amount, let doubt):
+            // Misreadings may have hidden a daily reset, and have counted a part of the new total.
+            if kind == .resettingCounter, doubt == .reset, let leap: Departure = departures.last, leap.ownUse == 0,
+                leap.first.value > leap.origin.value
+            {
+                amount = max(amount - leap.laterUse, 0)
+            }
             if !isExchange { depart(by: step, use: amount) }
             count(amount, to: mark, after: last)
             note(doubt, step.size, at: mark)
@@ -183,7 +204,7 @@ package struct CounterFilter: Sendable {
         case .leap:
             if !isExchange { depart(by: step, use: 0) }
             rowOfLastLeap = mark.row
-            accepted = mark
+            credit(0, to: mark)
             note(.leap, step.size, at: mark)
         }
         if !isExchange { _ = ledger.beginSection() }
@@ -192,7 +213,7 @@ package struct CounterFilter: Sendable {
     /// `true` for a step like the last one, or like a usual hour. Nearly all are, so it is quick.
     private func isSteady(_ mark: CounterMark, after last: CounterMark) -> Bool {
         let size = kind == .netCounter ? (mark.value - last.value).magnitude : mark.value - last.value
-        guard size >= 0, !isReset(between: last, and: mark) else { return false }
+        guard size >= 0, mark.level.origin != .fallOfInput, !isReset(between: last, and: mark) else { return false }
         if mark.level.isGradual { return true }
         if kind == .resettingCounter, mark.firstHour > last.lastHour, last.value > 0,
             last.value <= Allowance.tolerance * size,
@@ -210,11 +231,11 @@ package struct CounterFilter: Sendable {
         let hours = mark.hours(since: last)
         return Allowance(
             hasHistory: usual != nil, usualRate: usual ?? lastRate, hours: hours,
-            unchangedHours: hours + Double(last.lastHour - last.firstHour), burstRate: burstRate)
+            unchangedHours: hours + Double(max(last.lastHour - last.changedHour, 0)), burstRate: burstRate)
     }
 
     private func resetTime(before mark: CounterMark) -> ResetTime? {
-        guard kind == .resettingCounter else { return nil }
+        guard kind == .resettingCounter, mark.level.origin != .stale else { return nil }
         let offset = dailyZone.map { Int64($0.offset(at: mark.place.time / 1000)) }
         return history.resetTime(
             before: mark.row, midnight: offset.map { ResetTime.hourOfDay((-$0).flooredDivision(by: 3600)) })
@@ -229,28 +250,43 @@ package struct CounterFilter: Sendable {
 
     private mutating func depart(by step: CounterStep, use: Double) {
         // The return of a net meter is use as well, unless it has leapt.
-        guard kind == .counter || step.size.magnitude > step.allowance.unusual else { return }
-        departures.removeAll { step.mark.row - $0.first.row > MeterHistory.length }
-        if departures.count == Self.departureLimit { departures.removeFirst() }
+        let isFall: Bool = kind == .resettingCounter && step.size < 0 || step.mark.level.origin == .fallOfInput
+        guard kind == .counter || isFall || step.size.magnitude > step.allowance.unusual else { return }
+        departures.removeAll { !$0.isOpen(at: step.mark) }
+        let usualStep: Double =
+            switch kind {
+            case .counter: 2 * step.allowance.usualRate
+            case .resettingCounter: 2 * lastRate
+            default: 0
+            }
+        if departures.count == Self.departureLimit {
+            // The oldest has the true total before a long run of misreadings.
+            let merged: Departure = departures.remove(at: Self.departureLimit / 2)
+            departures[Self.departureLimit / 2 - 1].laterUse += merged.ownUse + merged.laterUse
+        }
         departures.append(
             Departure(
-                origin: step.last, first: step.mark, lastRate: lastRate, section: ledger.beginSection(),
+                origin: step.last, first: step.mark, lastRate: lastRate, usualStep: usualStep,
+                section: ledger.beginSection(),
                 marksBefore: markCount, steadyRows: step.mark.row - rowOfLastLeap, ownUse: use, laterUse: -use))
     }
 
-    /// The latest departure that this step reverses. A zero reverses none, as it is the most common misreading.
+    /// The departure that this step reverses, and of several the one from the highest total. A zero
+    /// reverses none, as it is the most common misreading.
     private func departure(endedBy step: CounterStep) -> Int? {
         guard step.mark.value != 0, !step.isAtReset else { return nil }
         var use = 0.0
+        var ended: [Int] = []
         for (place, departure) in departures.enumerated().reversed() {
             use += departure.laterUse
             let isEnded = departure.isEnded(by: step, useSince: use, marksSince: markCount - departure.marksBefore) {
                 allowance(from: departure.origin, to: step.mark)
             }
-            if isEnded { return place }
+            if isEnded { ended.append(place) }
             use += departure.ownUse
         }
-        return nil
+        return kind == .netCounter
+            ? ended.first : ended.max { departures[$0].origin.value < departures[$1].origin.value }
     }
 
     private mutating func takeBack(from place: Int, _ step: CounterStep) {
@@ -260,14 +296,18 @@ package struct CounterFilter: Sendable {
         let counted = departures[place...].reduce(0) { $0 + $1.ownUse + $1.laterUse }
         let doubt = departure.first.doubt(.misreading, departure.first.value - departure.origin.value)
         var use = advance - counted + departure.ownUse
+        var dial: Double = step.last.value
         if mark.firstHour - departure.first.firstHour > Self.horizon || departure.section <= ledger.reportedSection {
             // A query that ends before this value has counted the excursion, and parts must add up to the whole.
             use = advance - counted
         } else if use >= (kind == .netCounter ? -step.allowance.ordinary : 0) {
             // The meter has counted correctly from a wrong base.
-            ledger.takeBack(departure.section...departure.section, as: doubt)
+            dial = mark.value - use
+            let steps: [Int] = [departure.section] + departures[place...].filter { $0.ownUse == 0 }.map(\.section)
+            ledger.takeBack(from: departure.section, where: steps.contains, as: doubt, dial: dial)
         } else {
-            ledger.takeBack(departure.section...Int.max, as: doubt)
+            dial = departure.origin.value
+            ledger.takeBack(from: departure.section, where: { _ in true }, as: doubt, dial: dial)
             use = advance
         }
         ledger.note(doubt, in: mark.place.window)
@@ -275,7 +315,7 @@ package struct CounterFilter: Sendable {
         if place > 0 { departures[place - 1].laterUse += advance - use }
         lastRate = departure.lastRate
         rowOfLastLeap = departure.first.row - departure.steadyRows
-        credit(kind == .netCounter ? use : max(use, 0), to: mark)
+        credit(kind == .netCounter ? use : max(use, 0), from: dial, to: mark)
         noteGap(before: mark, use: use)
     }
 
@@ -287,9 +327,15 @@ package struct CounterFilter: Sendable {
         noteGap(before: mark, use: amount)
     }
 
-    private mutating func credit(_ amount: Double, to mark: CounterMark) {
-        ledger.credit(amount, to: mark.place.window, size: mark.value.magnitude)
+    /// - Parameter dial: The true value before the step, if that is not the last accepted one.
+    private mutating func credit(_ amount: Double, from dial: Double? = nil, to mark: CounterMark) {
+        ledger.credit(amount, from: dial ?? accepted?.value ?? mark.value, to: mark.value, in: mark.place.window)
         if !departures.isEmpty { departures[departures.count - 1].laterUse += amount }
+        if kind != .netCounter, let last: CounterMark = accepted {
+            for place in departures.indices {
+                departures[place].noteUse(amount, after: last, in: mark.hours(since: last))
+            }
+        }
         accepted = mark
     }
 

@@ -7,6 +7,8 @@ struct CounterMark: Sendable {
     /// Its position in the ``MeterHistory``.
     let row: Int
     var lastHour: Int64
+    /// The first hour with this value, also if an earlier mark has had it.
+    var changedHour: Int64
     var isRepeated = false
 
     var value: Double { level.value }

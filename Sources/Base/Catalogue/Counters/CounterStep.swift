@@ -8,6 +8,13 @@ struct CounterStep {
         case leap
         /// A daily total has begun again.
         case restarted(Doubt.Kind?)
+
+        var isUse: Bool {
+            switch self {
+            case .counted, .restarted: true
+            case .ignored, .leap: false
+            }
+        }
     }
 
     private static let usualRollovers = [0x1p16, 0x1p24, 0x1p31, 0x1p32, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9]
@@ -21,6 +28,8 @@ struct CounterStep {
     /// The last step that was use, for each hour that it took; 0 if there is none.
     let lastRate: Double
     let allowance: Allowance
+    /// `true` if it ends below a total from which the counter has fallen within the horizon.
+    let isInDip: Bool
     /// Only a resetting counter has these two.
     let resetTime: ResetTime?
     let totalBeforeReset: Double?
@@ -32,18 +41,19 @@ struct CounterStep {
         if let next, isMisreading(before: next) {
             return .ignored(mark.value == 0 || size.magnitude > allowance.ordinary ? .misreading : nil)
         }
-        if let rollover, kind != .netCounter, last.value < rollover, -size > rollover / 2 {
+        if let rollover, kind != .netCounter, last.value < rollover, isRollover(at: rollover) {
             return .counted(rollover + size, nil)
         }
         if let resetTime, isRestart(by: resetTime) {
             if allowance.hasHistory, mark.value > allowance.impossible { return .leap }
-            if resetTime.isDaily && allowance.hours > 25 || hasLostItsEnd { return .restarted(.missing) }
+            if !resetTime.hours.isEmpty && allowance.hours > 25 || hasLostItsEnd { return .restarted(.missing) }
             // A reading at the full hour may show that hour's reset already.
             let isExpected =
                 resetTime.hours.isEmpty
                 || resetTime.isDue(from: last.lastHour, to: mark.place.time / 3_600_000, margin: 1)
             return .restarted(isExpected ? nil : .reset)
         }
+        if mark.level.origin == .fallOfInput { return .leap }
         if hasMissedItsFall { return .counted(size, .missing) }
         return size >= 0 || kind == .netCounter ? verdictOnUse : verdictOnFall
     }
@@ -51,6 +61,7 @@ struct CounterStep {
     // MARK: Use
 
     private var verdictOnUse: Verdict {
+        if isInDip, size > allowance.impossible { return .leap }
         guard size.magnitude > allowance.unusual, !isPartOfBurst else { return .counted(size, nil) }
         // A new net meter begins at zero.
         if kind == .netCounter, mark.value.magnitude <= allowance.afterReset { return .leap }
@@ -61,20 +72,30 @@ struct CounterStep {
     }
 
     /// A burst pipe goes on running, whereas another meter leaps once.
-    var isPartOfBurst: Bool {
-        let rate = size / allowance.hours
+    private var isPartOfBurst: Bool { lastRate / (size / allowance.hours).magnitude >= 0.1 || goesOn }
+
+    /// `true` if the next step has a like rate.
+    var goesOn: Bool {
         let nextRate = next.map { ($0.value - mark.value) / $0.hours(since: mark) } ?? 0
-        return lastRate / rate.magnitude >= 0.1 || (0.1...10).contains(nextRate / rate)
+        return (0.1...10).contains(nextRate / (size / allowance.hours))
     }
 
     // MARK: Falls
+
+    /// `false` if the meter would have had to count far more than usual to reach its limit.
+    private func isRollover(at limit: Double) -> Bool {
+        let reach: Double = max(allowance.unusual, Allowance.tolerance * lastRate * allowance.hours)
+        return -size > limit / 2 && (allowance.usualRate == 0 || limit + size <= reach)
+    }
 
     private var verdictOnFall: Verdict {
         let isNearZero = mark.value < -size
         let jitter = min(max(lastRate, allowance.usualRate / 10), allowance.usualRate)
         if !isNearZero, -size < jitter { return .ignored(nil) }
         let following = next.map { min($0.value - mark.value, allowance.unusual) } ?? 0
-        let reach = max(allowance.afterReset, Allowance.tolerance * max(following, lastRate))
+        // Two readings in successive hours are seldom an hour apart.
+        let byTime: Double = allowance.hasHistory && allowance.hours == 1 ? allowance.usualRate : allowance.afterReset
+        let reach = max(byTime, Allowance.tolerance * max(following, lastRate))
         guard isNearZero, mark.value <= reach else { return .leap }
         let top = Self.usualRollovers.first { $0 > last.value && $0 - last.value <= min($0 / 100, allowance.ordinary) }
         guard let top, rollover == nil else { return .counted(mark.value, .reset) }
@@ -88,15 +109,15 @@ struct CounterStep {
         }
         // A small fall between two close readings is jitter, also at midnight.
         let isDue = resetTime.isDue(from: last.lastHour, to: mark.firstHour) || resetTime.hours.isEmpty
-        return mark.value < -size || isAtReset && -size > lastRate
-            || isDue && (allowance.hours > 1 || mark.value <= Allowance.tolerance * lastRate)
+        return isAtReset && -size > lastRate
+            || isDue && (mark.value < -size || allowance.hours > 1 || mark.value <= Allowance.tolerance * lastRate)
     }
 
     /// The first reading of a day exceeds yesterday's total, as when it pours at midnight after a day of drizzle.
     private var hasMissedItsFall: Bool {
         let fallsSoon = next.map { $0.value < mark.value && $0.firstHour - mark.firstHour <= 2 } ?? false
-        return isAtReset && resetTime?.hours.count == 1 && last.value > 0 && (0...allowance.impossible).contains(size)
-            && !fallsSoon
+        return isAtReset && resetTime?.isDaily == true && resetTime?.hours.count == 1 && last.value > 0
+            && (0...allowance.impossible).contains(size) && !fallsSoon
     }
 
     /// Then the reset has not merely moved by an hour, as at the end of summer time.
@@ -137,6 +158,8 @@ struct CounterStep {
         let isResetNext = resetTime.isDue(from: mark.lastHour, to: next.firstHour)
         let isSameDay = !isResetNext && (isBrief || !resetTime.hours.isEmpty)
         guard size >= 0 else {
+            // A daily total does not begin again twice in a day, so this value is a part of one fall.
+            if next.value < mark.value, !resetTime.hours.isEmpty, next.firstHour - last.lastHour < 23 { return true }
             guard isBrief || !resetTime.hours.isEmpty,
                 !resetTime.isDue(from: last.lastHour, to: next.firstHour, margin: 0)
             else { return false }
@@ -151,6 +174,7 @@ struct CounterStep {
         {
             return true
         }
-        return size > allowance.impossible || isSameDay && last.value > 0 && next.value >= last.value
+        return size > allowance.impossible
+            || isSameDay && next.value >= last.value && (last.value > 0 || next.firstHour == mark.firstHour)
     }
 }

@@ -1,11 +1,17 @@
 /// A step after which a counter may return to its earlier value. The values in between are then an *excursion*.
+///
+/// The way back from a *dip* may have several jumps, as in 1000, 0, 800, 1003.
 struct Departure: Sendable {
     /// Up to so many values may be misreadings, however short the history before them is.
     private static let briefExcursion = 3
+    /// In hours with readings. A longer dip of a resetting counter is a reset.
+    private static let longestDipBetweenResets: Int = 4
 
     let origin: CounterMark
     let first: CounterMark
     let lastRate: Double
+    /// A larger rise within an hour may be a jump on the way back.
+    let usualStep: Double
     /// In the ``UseLedger``. It has this step alone.
     let section: Int
     /// The number of values before it, and the hours with readings for which they had been without a leap.
@@ -14,33 +20,63 @@ struct Departure: Sendable {
     /// The use of the step itself, and that until the next departure.
     let ownUse: Double
     var laterUse = 0.0
+    /// The part of all later use that came in jumps.
+    private(set) var jumps: Double = 0
+
+    /// Hours without readings do not count, as a misreading cannot end in them.
+    func isOpen(at mark: CounterMark) -> Bool { mark.row - first.row <= MeterHistory.length }
+    func isDip(at mark: CounterMark) -> Bool { max(first.value, mark.value) < origin.value && isOpen(at: mark) }
+
+    /// Returns `true` if a step may lead back although it is as small as usual.
+    func mayEnd(from last: CounterMark, to mark: CounterMark) -> Bool {
+        guard first.level.origin == .fallOfInput else { return isDip(at: last) && mark.value >= origin.value }
+        return (mark.value - last.value) / (origin.value - first.value) >= 0.5
+    }
+
+    mutating func noteUse(_ amount: Double, after last: CounterMark, in hours: Double) {
+        if isDip(at: last), isJump(amount, after: last, in: hours) { jumps += amount }
+    }
+
+    private func isJump(_ size: Double, after last: CounterMark, in hours: Double) -> Bool {
+        size > max(usualStep * min(hours, 24), (origin.value - min(first.value, last.value)) / 8)
+    }
 
     /// - Parameter allowance: Returns that for the time from the origin to the step.
-    func isEnded(by step: CounterStep, useSince use: Double, marksSince marks: Int, allowance: () -> Allowance) -> Bool
+    func isEnded(by step: CounterStep, useSince counted: Double, marksSince marks: Int, allowance: () -> Allowance)
+        -> Bool
     {
-        // Hours without readings do not count, as a misreading cannot end in them.
-        let rows = step.mark.row - first.row
+        let use: Double = counted - jumps
         let offset = step.last.value - origin.value - use
-        guard rows <= MeterHistory.length, offset != 0, -step.size / offset >= 0.5, leadsBack(step, offset: offset)
+        guard isOpen(at: step.mark), offset != 0, -step.size / offset >= 0.5, leadsBack(step, offset: offset)
         else { return false }
         let allowance = allowance()
+        let rows: Int = step.mark.row - first.row
+        // A meter that has stood still, or has been down for less than a day, needs no further proof.
+        let isBriefOrStuck: Bool = rows < 24 || use < allowance.ordinary / 100
+        let isDip: Bool = step.kind != .netCounter && isDip(at: step.last) && isBriefOrStuck
+        // A true value between two dropouts, or before a reset, looks like a spike.
+        if case .ignored = step.verdict, !isDip, step.kind != .resettingCounter { return false }
         guard marks > Self.briefExcursion else {
             return (step.mark.value - origin.value).magnitude <= allowance.impossible
         }
         // Between two equal misreadings, the true values would look like an excursion.
-        guard rows <= steadyRows, (first.value - origin.value) / offset >= 0.5 else { return false }
+        let size: Double = first.value - origin.value
+        guard isDip || rows <= steadyRows && size / offset >= 0.5 && size.magnitude > usualStep else { return false }
         let miss = (offset + step.size).magnitude
         // A counter that was stuck, or had a wrong scale, returns less closely.
         guard step.kind == .netCounter || (allowance.ordinary / 100...allowance.ordinary).contains(use) else {
-            return miss <= step.allowance.ordinary + min(offset.magnitude / 10, use.magnitude + allowance.ordinary)
+            let hidden: Double = use.magnitude + allowance.ordinary
+            return miss <= step.allowance.ordinary + (isDip ? hidden : min(offset.magnitude / 10, hidden))
         }
         // A meter that has counted on as usual for a day after a leap is another meter.
-        if case .leap = step.verdict, ownUse == 0, rows >= 24 { return false }
+        if !step.verdict.isUse, ownUse == 0, rows >= 24 { return false }
         // The first step of a burst may happen to equal the total before a reset.
-        if step.size > step.allowance.unusual, step.isPartOfBurst { return false }
+        if step.size > step.allowance.unusual, step.goesOn { return false }
         // A gap before the return may add use, but takes none away.
         let isShort = step.kind != .netCounter && offset + step.size < -Allowance.tolerance * allowance.usualRate
-        return miss <= step.allowance.ordinary && !isShort
+        // A dropout that has shown a share of the total has hidden the rest of the use.
+        let isJumpBack: Bool = isDip && !step.verdict.isUse
+        return miss <= (isJumpBack ? allowance : step.allowance).ordinary && !isShort
     }
 
     /// `false` if a reset, or the use after one, explains the step as well.
@@ -49,7 +85,11 @@ struct Departure: Sendable {
         if step.kind == .netCounter { return advance.magnitude < step.size.magnitude }
         guard advance >= 0 else { return false }
         if step.size < 0 { return step.mark.value > step.allowance.ordinary || offset > step.allowance.unusual }
-        return step.last.value < origin.value
-            && !CounterStep.isRegained(origin.value, from: step.last, to: step.mark, step.allowance)
+        guard step.last.value < origin.value else { return false }
+        guard step.kind == .resettingCounter else {
+            return !CounterStep.isRegained(origin.value, from: step.last, to: step.mark, step.allowance)
+        }
+        return step.mark.row - first.row <= Self.longestDipBetweenResets
+            && (jumps > 0 || isJump(step.size, after: step.last, in: step.allowance.hours))
     }
 }

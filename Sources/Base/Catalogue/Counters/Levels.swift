@@ -1,14 +1,35 @@
+package import Model
+
 /// The values of a counter in the order of time, as far as a ``CounterFilter`` needs them.
 ///
 /// Of a long rise or fall, it keeps three values at each end, and the largest step between them if that stands out.
 /// So 11, 12, 13 … 98, 99 becomes 11, 12, 13, 97, 98, 99.
 package struct Levels: Sendable {
+    /// Raw values are part of the format.
+    package enum Origin: Int64, Sendable {
+        case live
+        /// It may be older than the values before it.
+        case stale
+        /// An input of a derived series has fallen, so the step to this value is not consumption.
+        case fallOfInput
+
+        package init(of quality: Quality, from device: DeviceID) {
+            switch quality {
+            case .stale: self = .stale
+            case .edgesMissed where device == .derived: self = .fallOfInput
+            default: self = .live
+            }
+        }
+    }
+
     package struct Level: Sendable {
         package var value: Double
         /// `true` if the counter has reached it in steps that are left out.
         package var isGradual: Bool
+        package var origin: Origin
 
-        package init(value: Double, isGradual: Bool = false) {
+        package init(value: Double, isGradual: Bool = false, origin: Origin = .live) {
+            self.origin = origin
             self.value = value
             self.isGradual = isGradual
         }
@@ -24,12 +45,17 @@ package struct Levels: Sendable {
     package init(_ all: ArraySlice<Level> = ArraySlice()) { self.all = all }
 
     package mutating func append(_ level: Level) {
-        guard level.value != all.last?.value else { return }
+        guard level.value != all.last?.value else {
+            if level.origin == .live, all.last?.origin == .stale { all[all.endIndex - 1].origin = .live }
+            return
+        }
         all.append(level)
         guard all.count > 2 * Self.kept else { return }
         let isRising = step(to: all.endIndex - 1) > 0
         var start = all.endIndex - 1
-        while start > all.startIndex, (step(to: start) > 0) == isRising { start -= 1 }
+        while start > all.startIndex, (step(to: start) > 0) == isRising, all[start].origin != .fallOfInput {
+            start -= 1
+        }
         guard all.endIndex - start > 2 * Self.kept else { return }
         let middle = start + Self.kept..<all.endIndex - Self.kept
         var largest = Self.prominence * min(step(to: start + 1).magnitude, step(to: start + 2).magnitude)

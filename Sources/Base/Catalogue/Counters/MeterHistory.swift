@@ -16,12 +16,17 @@ struct MeterHistory: Sendable {
     private static let leastActiveRows = 3
 
     private let kind: SeriesKind
+    /// See ``Allowance/burstRate(in:)``.
+    private let burstRate: Double?
     private var rows: [Row] = []
     private var open: (hour: Int64, value: Double)?
     /// The number of the open row. Hours without readings have none.
     private(set) var position = 0
 
-    init(_ kind: SeriesKind) { self.kind = kind }
+    init(_ kind: SeriesKind, burstRate: Double?) {
+        self.kind = kind
+        self.burstRate = burstRate
+    }
 
     mutating func add(_ value: Double, hour: Int64) {
         if let open, open.hour < hour {
@@ -37,6 +42,12 @@ struct MeterHistory: Sendable {
         // Zero is what most devices send when they have no value.
         guard let last = rows.last, kind == .resettingCounter || value != 0 && last.value != 0 else { return 0 }
         let rate = (value - last.value) / Double(hour - last.hour)
+        // A huge step up from below an earlier total is the end of a dropout.
+        if kind == .counter, rate > burstRate ?? .infinity,
+            rows.suffix(Self.length).contains(where: { $0.value > last.value })
+        {
+            return 0
+        }
         return kind == .netCounter ? rate.magnitude : max(rate, 0)
     }
 
@@ -77,7 +88,7 @@ struct MeterHistory: Sendable {
         let best = scores.max() ?? 0
         let isKnown = best > (midnight == nil ? weightOfFall : 0)
         return ResetTime(
-            hours: isKnown ? scores.indices.filter { scores[$0] == best } : [], isDaily: isKnown || midnight != nil,
+            hours: isKnown ? scores.indices.filter { scores[$0] == best } : [], isDaily: midnight != nil,
             reportingHours: recent.reduce(0) { $0 | 1 << UInt32(ResetTime.hourOfDay($1.hour)) })
     }
 }

@@ -2,6 +2,7 @@
 struct ResetTime {
     /// It does so at the start of one of these hours of UTC. They are empty if the time is unknown.
     let hours: [Int]
+    /// `true` if the name of the series says that it is daily. No other total is taken for reset without a fall.
     let isDaily: Bool
     /// A bit for each hour of the day in which the device has reported.
     let reportingHours: UInt32

@@ -40,8 +40,10 @@ struct LocalWindows {
         let value = Value(reading.value)
         if descriptions[series] == nil { try describe(series, like: value) }
         let storer = NodeID(high: 0, low: 0)
+        let quality: Quality = Quality.allCases.first { $0.jsonName == reading.quality } ?? .good
+        let origin: Levels.Origin = Levels.Origin(of: quality, from: DeviceID(reading.device))
         points[series, default: []].append(
-            Point(time: reading.time, value: value, isBad: reading.quality == "bad", storer: storer))
+            Point(time: reading.time, value: value, isBad: quality == .bad, origin: origin, storer: storer))
         newest = max(newest, reading.time)
         waiting += 1
     }

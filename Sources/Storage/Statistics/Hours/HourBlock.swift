@@ -10,7 +10,7 @@ import Model
 /// | head | the number of rows; the decimals of its numbers, or 255 if they are stored as bits; the list of storers |
 /// | whole numbers | an ``IntegerColumn`` each: hour, start and end in the hour, marks, recipe, storer, good readings, unknown time, time at zero or less, starts, levels |
 /// | numbers | a column each: least; then greatest, opening, closing, sum and area, as distances from what the ones before suggest |
-/// | levels | a column of their steps, and one of their flags |
+/// | levels | a column of their steps, and one of their flags: bit 0 for a gradual one, and then its origin |
 /// | exceptions | for each row with a mark: what its ``Marks`` say |
 enum HourBlock {
     static let hours: Int64 = 128
@@ -106,7 +106,8 @@ enum HourBlock {
             return zip(values, values.dropFirst()).map { scale.integer($1) &- scale.integer($0) }
         }
         IntegerColumn.write(steps, to: &bytes)
-        IntegerColumn.write(rows.flatMap { storedLevels(of: $0).map { $0.isGradual ? 1 : 0 } }, to: &bytes)
+        IntegerColumn.write(
+            rows.flatMap { storedLevels(of: $0).map { $0.origin.rawValue << 1 | ($0.isGradual ? 1 : 0) } }, to: &bytes)
         for row in rows { writeExceptions(of: row, to: &bytes) }
         return bytes
     }
@@ -208,7 +209,9 @@ enum HourBlock {
             var level = table[Column.opening.rawValue * count + index] &+ table[Column.least.rawValue * count + index]
             for place in levels.count..<levels.count + Int(levelCount) {
                 level &+= steps[place]
-                levels.append(Levels.Level(value: scale.number(level), isGradual: flags[place] != 0))
+                let origin: Levels.Origin = Levels.Origin(rawValue: flags[place] >> 1) ?? .live
+                levels.append(
+                    Levels.Level(value: scale.number(level), isGradual: flags[place] & 1 != 0, origin: origin))
             }
         }
         var firstLevel = 0

@@ -1,3 +1,4 @@
+import Catalogue
 package import Environment
 package import History
 import LogFormat
@@ -68,7 +69,9 @@ struct PointMerge {
 }
 
 extension Point {
-    init(_ point: SeriesPoint, storer: NodeID) {
-        self.init(time: point.time, value: point.value, isBad: point.quality == .bad, storer: storer)
+    init(_ point: SeriesPoint, of series: Series, storer: NodeID) {
+        self.init(
+            time: point.time, value: point.value, isBad: point.quality == .bad,
+            origin: Levels.Origin(of: point.quality, from: series.device), storer: storer)
     }
 }

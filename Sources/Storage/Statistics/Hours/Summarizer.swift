@@ -135,7 +135,9 @@ package struct Summarizer: Sendable {
             let storer = meanings.storer(log)
             for (series, points) in sources where !series.isUploadWindow {
                 var merge = merges.removeValue(forKey: meanings.place(series, storer)) ?? PointMerge()
-                for point in points { merge.add(Point(point, storer: storer), log: log, offset: point.offset) }
+                for point in points {
+                    merge.add(Point(point, of: series, storer: storer), log: log, offset: point.offset)
+                }
                 merges[meanings.place(series, storer)] = merge
             }
             let isWhole = faults.damage.isEmpty && faults.failure == nil && overwritten.isEmpty && untrusted.isEmpty
@@ -194,7 +196,7 @@ package struct Summarizer: Sendable {
                 let series = meanings.place(source.series, storer)
                 for point in source.points where wanted[series] != nil {
                     merges[series, default: PointMerge()].add(
-                        Point(point, storer: storer), log: source.log, offset: point.offset)
+                        Point(point, of: source.series, storer: storer), log: source.log, offset: point.offset)
                 }
             }
             for (series, merge) in merges.sorted(by: { $0.key < $1.key }) {

@@ -1,4 +1,4 @@
-import Catalogue
+package import Catalogue
 import History
 package import Model
 
@@ -8,15 +8,17 @@ package struct Point: Sendable {
     package internal(set) var time: Int64
     var value: Value
     let isBad: Bool
+    let origin: Levels.Origin
     /// The gateway that has stored it.
     let storer: NodeID
     /// `false` if the hourly statistics have it already.
     var isNew = true
 
-    package init(time: UnixTime, value: Value, isBad: Bool, storer: NodeID) {
+    package init(time: UnixTime, value: Value, isBad: Bool, origin: Levels.Origin = .live, storer: NodeID) {
         self.time = time.rawValue
         self.value = value
         self.isBad = isBad
+        self.origin = origin
         self.storer = storer
     }
 
@@ -108,7 +110,7 @@ struct Summary: Sendable {
                 closing = number
                 holds = true
                 totals.good.add(point.value)
-                if recipe.keepsLevels { levels.append(Levels.Level(value: number)) }
+                if recipe.keepsLevels { levels.append(Levels.Level(value: number, origin: point.origin)) }
             } else if case .text = point.value {
                 totals.texts += 1
             } else {

@@ -125,6 +125,7 @@ struct SeriesCursor: Sendable {
         if closed.startIndex > closed.count / 4 { closed = Array(closed)[...] }
         guard let use = counter?.report(row.window.lowerBound.rawValue) else { return row }
         row.increase = use.amount
+        row.account = use.account
         row.doubts = use.doubts
         row.revisesFrom = counter?.revisedHour.map { UnixTime($0 * Hour.length) }
         return row
@@ -203,11 +204,12 @@ struct SeriesCursor: Sendable {
             first.gapStart = lastNumberTime
         }
         let levels = summary.levels
-        counter?.add(Levels.Level(value: summary.opening), at: first)
+        let origin: Levels.Origin = levels.all.first?.origin ?? .live
+        counter?.add(Levels.Level(value: summary.opening, origin: origin), at: first)
         guard summary.count > 1 else { return }
         // A reading may have been sent again with another value.
         let later = summary.end == summary.start ? first : CounterFilter.Place(time: summary.start + 1, window: window)
-        if levels.all.count < 2 { counter?.add(Levels.Level(value: summary.closing), at: later) }
+        if levels.all.count < 2 { counter?.add(Levels.Level(value: summary.closing, origin: origin), at: later) }
         for index in levels.all.indices.dropFirst() {
             var level = levels.all[index]
             level.isGradual = level.isGradual && levels.isEven(before: index, readings: summary.count)

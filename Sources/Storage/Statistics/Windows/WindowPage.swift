@@ -200,7 +200,7 @@ struct WindowPage: Sendable {
                 inputs[identity, default: Input(description: route.target)].sources.insert(series)
                 var merge = merges.removeValue(forKey: identity) ?? PointMerge()
                 for stored in points {
-                    var point = Point(stored, storer: storer)
+                    var point = Point(stored, of: series, storer: storer)
                     if point.time == route.sharedMoment { point.time += 1 }
                     guard route.times.contains(point.time) else { continue }
                     point.value = point.value.converted(route.conversion)

@@ -31,6 +31,8 @@ package struct WindowRow: Sendable {
     package internal(set) var isApproximate = false
     /// Where `increase` is not simply the difference of a counter's readings.
     package internal(set) var doubts: [Doubt] = []
+    /// How `increase` follows from the dial; `nil` if that has not changed.
+    var account: MeterAccount?
     /// The time from which the counter's readings in and after the query's range may have changed earlier windows.
     package internal(set) var revisesFrom: UnixTime?
 

@@ -1,0 +1,151 @@
+import Catalogue
+import Model
+import Statistics
+import Testing
+
+/// The habits of real loggers, and the arithmetic that an owner sees.
+@Suite struct DirtyMeterTests {
+    /// Hourly readings after two days of 1 kWh an hour. The first value is that of midnight.
+    private func meter(_ values: [Double]) -> [Reading] {
+        let history = (0..<48).map { values[0] - Double(48 - $0) }
+        return series("meter/energy", unit: "kWh", zip(Int64(0)..., history + values).map { ($0 * hour, $1) })
+    }
+
+    /// Returns first, last, added, left out and the total from the third day on, which all states must agree on.
+    private func figures(_ readings: [Reading], _ traits: SeriesTraits = SeriesTraits(), since: Int64 = 2 * day)
+        async throws -> [Double]
+    {
+        var answers: Set<[Double]> = []
+        try await inAllStates(readings, traits) { board in
+            let rows = try await board.rows(SummarizingBoard.query("1d", "increase", from: since, to: 40 * day))
+            var total = MeterTotal()
+            for row in rows { total.add(row, conversion: .identity) }
+            let account = try #require(total.account)
+            let use = rows.reduce(0) { $0 + ($1.value(.increase)?.asNumber ?? 0) }
+            answers.insert(
+                [account.first, account.last, account.added, account.leftOut, use].map { ($0 * 1e6).rounded() / 1e6 })
+        }
+        #expect(answers.count == 1, "\(answers)")
+        return try #require(answers.first)
+    }
+
+    @Test(
+        arguments: [
+            [1000, 0, 800, 1003], [1000, 0, 800, 800, 800, 1005], [1000, 700, 300, 0, 0, 400, 1006, 1007],
+            [1000, 0, 0, 200, 500, 800, 1006, 1007], [1000, 0, 1, 2, 700, 701, 1006, 1007], [100, 0, 80, 103, 104],
+        ] as [[Double]])
+    func `a dropout that ends in several jumps is no consumption`(values: [Double]) async throws {
+        let last = try #require(values.last)
+        #expect(try await figures(meter(values)) == [values[0], last, 0, 0, last - values[0]])
+    }
+
+    @Test(
+        arguments: [
+            ([1000, 1001, 1, 2], [1000, 2, 1001, 0, 3]), ([1000, 1001, 5001, 5002], [1000, 5002, 0, 4000, 2]),
+            ([1000, 1001, 950, 951], [1000, 951, 51, 0, 2]), ([1000, 1000, 1000], [1000, 1000, 0, 0, 0]),
+        ] as [([Double], [Double])])
+    func `the readings and the adjustments yield the total`(values: [Double], expected: [Double]) async throws {
+        #expect(try await figures(meter(values)) == expected)
+    }
+
+    @Test func `a burst after a reset counts`() async throws {
+        #expect(try await figures(meter([100, 0, 1, 31, 61, 91, 121, 151, 152])).last == 152)
+    }
+
+    @Test(arguments: [([40_000, 40_003, 0, 3], 6), ([65_533, 65_535, 2, 3], 6)] as [([Double], Double)])
+    func `a reset far from the rollover is no rollover`(values: [Double], use: Double) async throws {
+        var traits = SeriesTraits()
+        traits.rollover = 65_536
+        #expect(try await figures(meter(values), traits).last == use)
+    }
+
+    @Test(arguments: [6, 9] as [Int64])
+    func `the use of an outage counts although the logger first repeats its total`(days: Int64) async throws {
+        let end = (2 + days) * day
+        let later = [(end, 1000), (end + minute, 1000 + Double(days) * 24), (end + hour, 1001 + Double(days) * 24)]
+        #expect(
+            try await figures(meter([1000]) + series("meter/energy", unit: "kWh", later)).last == Double(days) * 24 + 1)
+    }
+
+    @Test func `a fall to the total of last midnight adds nothing`() async throws {
+        let values = (0...576).map { ($0 * 5 * minute, Double($0 < 100 ? $0 : $0 - 70) / 8) }
+        #expect(try await figures(series("plug/energy", unit: "kWh", values), since: 0).last == 575.0 / 8)
+    }
+
+    // MARK: Daily totals
+
+    /// An inverter that yields 12 kWh from 6:00 to 18:00 on three days.
+    private func yield(_ shown: (Int64, Double) -> Double) -> [Reading] {
+        let values = (0..<288).map { (step: Int64) in
+            (step * 15 * minute, shown(step * 15 * minute, Double(min(max(step % 96 - 24, 0), 48)) / 4))
+        }
+        return series("solar/daily_yield", unit: "kWh", values)
+    }
+
+    @Test func `a daily total that falls in two steps counts once`() async throws {
+        #expect(try await figures(yield { $0 > 0 && $0 % day == 0 ? 4 : $1 }, since: 0) == [0, 12, 24, 0, 36])
+    }
+
+    @Test(arguments: [0, hour]) func `a dip of a daily total adds nothing`(length: Int64) async throws {
+        let dip = 2 * day + 14 * hour...2 * day + 14 * hour + length
+        #expect(try await figures(yield { dip.contains($0) ? $1 * 0.4 : $1 }, since: 0).last == 36)
+    }
+
+    @Test(arguments: ["session_energy", "energy_day"])
+    func `only a daily name is reset without a fall`(metric: String) async throws {
+        // It begins at 7:00 on five days, and then continues for two.
+        let values = (0..<7).flatMap { (number: Int64) in
+            (number < 5 ? 0...4 : 1...4).map { (step: Int64) in
+                (number * day + (7 + step) * hour + minute, Double(max(number - 4, 0) * 20 + step * 5))
+            }
+        }
+        #expect(try await figures(series("box/\(metric)", unit: "kWh", values), since: 0).last == 140)
+    }
+
+    // MARK: Qualities
+
+    private func readings(_ name: String, _ values: [(Double, Quality)], every interval: Int64) -> [Reading] {
+        zip(Int64(0)..., values).map { reading(name, .number($1.0), at: $0 * interval, unit: "L", quality: $1.1) }
+    }
+
+    @Test(arguments: [minute, 25 * minute]) func `an old queue lowers no counter`(interval: Int64) async throws {
+        let live = (0...15).map { (Double($0) * 10, Quality.good) }
+        let queue = (5...12).map { (Double($0) * 10, Quality.stale) }
+        let all = readings("well/water", live + queue + [(160, .good)], every: interval)
+        #expect(try await figures(all, since: 0) == [0, 160, 0, 0, 160])
+    }
+
+    @Test func `a reset within a queue counts with the next live reading`() async throws {
+        let queue = [1001, 0, 10, 20].map { (value: Double) in
+            reading(
+                "meter/energy", .number(value), at: 3 * day + Int64(value < 1000 ? value + 2 : 1), unit: "kWh",
+                quality: .stale)
+        }
+        let live = series("meter/energy", unit: "kWh", [(3 * day + minute, 21), (3 * day + hour, 22)])
+        #expect(try await figures(meter([1000]) + queue + live).last == 23)
+    }
+
+    @Test(arguments: [SeriesKind.counter, .netCounter])
+    func `the fall of an input is no consumption, unless the input returns`(kind: SeriesKind) async throws {
+        let before = (0...20).map { (Double(1000 + $0), Quality.good) }
+        let after = (21...40).map { (Double(1000 + $0), Quality.good) }
+        let fallen = before + [(1023, .edgesMissed)] + after.map { ($0.0 + 3, $0.1) }
+        let returned = before + [(1023, .edgesMissed), (1023.5, .good)] + after
+        for (values, leftOut) in [(fallen, 3.0), (returned, 0)] {
+            let found = try await figures(
+                readings("derived/rest", values, every: minute), SeriesTraits(kind: kind), since: 0)
+            #expect(found == [1000, 1040 + leftOut, 0, leftOut, 40])
+        }
+    }
+
+    @Test func `two exchanges within an hour leave out two steps`() async throws {
+        let values = zip(Int64(1)..., [0, 1, 501, 502, 542, 543.0]).map { ($0 * 4 * minute, $1) }
+        let all = series("well/water", unit: "L", values)
+        try await inAllStates(all) { (board) async throws in
+            board.catalogue.corrections = [10 * minute, 20 * minute].map {
+                Correction(.exchange, of: all[0].series, in: newYear + $0..<newYear + $0 + 1, at: UnixTime(0))
+            }
+            #expect(try await board.numbers("1d", .increase, to: day) == [3])
+        }
+    }
+}
