@@ -17,6 +17,7 @@ struct DerivationMachine: Sendable {
         var integratedUntil: Duration
         /// In kWh, since the last total that this gateway has stored or received.
         var pending = 0.0
+        var falls: InputFalls = InputFalls()
 
         /// `true` for a reading of its own result.
         func hasResult(_ series: Series) -> Bool { series.device == .derived && series.metric == rule.name }
@@ -56,6 +57,7 @@ struct DerivationMachine: Sendable {
                 derivations.first { $0.duty == duty }
                 ?? Derivation(duty: duty, rule: rule, since: step.now, due: due, integratedUntil: step.now)
             derivation.rule = rule
+            derivation.falls.keep(only: rule.inputs)
             derivation.due = min(derivation.due, due)
             return derivation
         }
@@ -82,6 +84,10 @@ struct DerivationMachine: Sendable {
 
     /// Continues from a total that the ring has. It may be later than the saved one, or from before the site.
     mutating func recall(_ reading: Observation, _ values: CurrentValues, _ step: Step) {
+        let name: String = reading.series.description
+        for index in derivations.indices where derivations[index].rule.inputs.contains(name) {
+            derivations[index].falls.recall(reading, as: name)
+        }
         guard let value = reading.number, reading.series.unit == "kWh" else { return }
         for index in derivations.indices where derivations[index].hasResult(reading.series) {
             let known = totalsByDuty[derivations[index].duty]
@@ -137,9 +143,29 @@ struct DerivationMachine: Sendable {
             guard derivations[index].due <= step.now else { continue }
             derivations[index].due = max(derivations[index].due + rule.interval, step.now)
             integrate(index, until: step.now, values)
-            if isOwner, let inputs { store(index, from: inputs, &step) }
+            guard let inputs else { continue }
+            let earlier: [Double]? = numbersBeforeFalls(in: inputs, of: index, values, step)
+            guard isOwner else { continue }
+            // Two readings keep the use of the other inputs apart from the fall.
+            if let earlier {
+                store(index, from: inputs, numbers: earlier, at: step.stamp.earlier(by: Microseconds(1000)), &step)
+            }
+            store(
+                index, from: inputs, numbers: inputs.compactMap(\.number), at: step.stamp,
+                quality: earlier == nil ? .good : .edgesMissed, &step)
         }
         return ended
+    }
+
+    private mutating func numbersBeforeFalls(
+        in inputs: [Observation], of index: Int, _ values: CurrentValues, _ step: Step
+    ) -> [Double]? {
+        let rule: DerivedSeries = derivations[index].rule
+        guard [.sum, .difference].contains(rule.function) else { return nil }
+        return derivations[index].falls.numbersBeforeFalls(in: inputs, named: rule.inputs) { name in
+            let kind: SeriesKind? = values[name].first?.newest.map { step.rules.meaning(of: $0.source).kind }
+            return kind == .counter || kind == .resettingCounter
+        }
     }
 
     private func awaitsInputs(_ index: Int, _ values: CurrentValues, _ step: Step) -> Bool {
@@ -193,9 +219,11 @@ struct DerivationMachine: Sendable {
         return Condition(.inputMissing, rule.name, "derived \(rule.name) has no current value of \(names)")
     }
 
-    private mutating func store(_ index: Int, from inputs: [Observation], _ step: inout Step) {
+    private mutating func store(
+        _ index: Int, from inputs: [Observation], numbers: [Double], at stamp: Stamp, quality: Quality = .good,
+        _ step: inout Step
+    ) {
         let rule = derivations[index].rule
-        let numbers = inputs.compactMap(\.number)
         var unit = Set(inputs.map(\.series.unit)).count == 1 ? inputs[0].series.unit : nil
         if rule.function.toleratesGaps { unit = inputs.compactMap(\.series.unit).first }
         let value: Double
@@ -215,7 +243,7 @@ struct DerivationMachine: Sendable {
         let rounded = (value * 1e6).rounded() / 1e6
         guard rounded.isFinite else { return }
         let series = Series(device: .derived, metric: rule.name, unit: unit)
-        step.readings.append(Reading(series: series, stamp: step.stamp, value: .number(rounded)))
+        step.readings.append(Reading(series: series, stamp: stamp, value: .number(rounded), quality: quality))
     }
 
     private mutating func integrate(_ index: Int, until time: Duration, _ values: CurrentValues) {
