@@ -71,6 +71,45 @@ import Testing
         #expect(rules.log == ["35 ALARM a: air/t has an increase of 110 °C in 1 min, above 100"])
     }
 
+    private func counters() -> Catalogue {
+        var catalogue = Catalogue(gateway: "north")
+        catalogue.configured = { _ in SeriesTraits(kind: .counter) }
+        return catalogue
+    }
+
+    @Test func `the exchange of a meter is no leak, but a leak beside it is one`() {
+        var rules = alarm(.increase, above: 100)
+        var catalogue = counters()
+        rules.reload { $0.adopt(catalogue) }
+        send([(10, 5), (20, 5), (30, 5)], to: &rules)
+        let now = rules.stamp.wall
+        catalogue.corrections = [
+            Correction(.exchange, of: rules.reading(0).series, in: now.rawValue..<now.rawValue + 1, at: now)
+        ]
+        rules.reload { $0.adopt(catalogue) }
+        send([(5030, 5), (5040, 5), (5050, 5)], to: &rules)
+        #expect(rules.log.isEmpty)
+        send([(5090, 5), (5130, 5)], to: &rules)
+        #expect(rules.log.count == 1)
+    }
+
+    @Test(arguments: [true, false]) func `a difference marks the fall of a counter`(isCounter: Bool) {
+        var rest = DerivedSeries(name: "rest", function: .difference, inputs: ["air/t", "b/t"])
+        rest.interval = .seconds(5)
+        var rules = LoneRules(derived: [rest])
+        if isCounter { rules.reload { $0.adopt(counters()) } }
+        for (whole, part) in [(100.0, 10.0), (103, 11), (106, 10.5), (109, 4)] {
+            rules.run(5, ["air": whole, "b": part])
+        }
+        let last = rules.stored.filter { $0.series.device == .derived }.suffix(3).map {
+            "\($0.value.asNumber ?? 0) \($0.quality)"
+        }
+        #expect(
+            last
+                == (isCounter
+                    ? ["95.5 good", "98.5 good", "105.0 edgesMissed"] : ["92.0 good", "95.5 good", "105.0 good"]))
+    }
+
     private func retiring(_ device: String, for successor: String? = nil) -> Catalogue {
         var catalogue = Catalogue(gateway: "north")
         catalogue.retirements = Retirements([

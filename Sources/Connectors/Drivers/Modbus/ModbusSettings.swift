@@ -27,6 +27,9 @@ package struct ModbusSettings: DriverConnector {
     var terms: CommandTerms?
     private var templatePath: String?
 
+    /// Returns `nil` if no register has that metric.
+    package func scale(of metric: String) -> Double? { profile.registers.first { $0.metric == metric }?.scale }
+
     package init?(_ table: TableReader) {
         let address = StreamAddress(table, port: 502)
         let isTCP = table.has("host")

@@ -155,7 +155,7 @@ struct AlarmEvidence: Sendable {
             if let number { compare(number, at: heardAt, by: rule, after: mayBeMissed ? earlier : nil, step) }
             return
         }
-        if window == nil { window = AlarmWindow(rule, meaning: step.rules.meaning(of: source)) }
+        if window == nil { window = AlarmWindow(rule, on: source, step) }
         window?.add(number, at: heardAt)
         windowInput = number
         if rule.aggregate.followsTime {
@@ -422,6 +422,8 @@ struct AlarmEvidence: Sendable {
         }
         if isViolated(rule) { hold.begin(at: now) } else { hold.stop() }
     }
+
+    mutating func followCorrections(_ step: Step) { window?.followCorrections(of: source, step) }
 
     mutating func clearWindow() {
         window = nil

@@ -158,6 +158,7 @@ struct AlarmMachine: Sendable {
             if let old, alarm.rule.hasConditions { watch.conditions = old.conditions }
             for var kept in old?.alarms ?? [] where alarm.rule.matches(kept.evidence.source.series) {
                 guard kept.evidence.reader == .peer || step.rules.exists(kept.evidence.source) else { continue }
+                kept.evidence.followCorrections(step)
                 if let old, old.rule != alarm.rule {
                     kept.evidence.adapt(to: alarm.rule, from: old.rule, now: step.now)
                 }
@@ -341,7 +342,7 @@ struct AlarmMachine: Sendable {
             watches[index].alarms[place].evidence.needsRefill = false
             let alarm: Alarm = watches[index].alarms[place]
             let refill: HistoryRequest.Refill = HistoryRequest.Refill(
-                alarm.key, rule: rule, meaning: step.rules.meaning(of: alarm.evidence.source), downtime: downtime)
+                alarm.key, rule: rule, window: AlarmWindow(rule, on: alarm.evidence.source, step), downtime: downtime)
             guard let span: Duration = rule.armedPartOfWindow(before: step.wall) else { continue }
             return HistoryRequest(alarm.evidence.source, for: .window(refill), span: span, at: step.stamp)
         }

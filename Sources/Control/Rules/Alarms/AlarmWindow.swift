@@ -1,24 +1,40 @@
 import Catalogue
+import Model
 
 /// The `window` of one alarm, whichever kind its `aggregate` needs.
 struct AlarmWindow: Sendable {
     private let rule: AlarmRule
     private let meaning: SeriesMeaning
+    /// In milliseconds since the boot.
+    private var exchanges: [Range<Int64>] = []
     private var counted: Window = Window()
     /// It begins with the first reading.
     private var timed: TimedWindow?
     /// The last result of an aggregate that changes only with a reading.
     private(set) var result: Double?
 
-    init(_ rule: AlarmRule, meaning: SeriesMeaning) {
+    init(_ rule: AlarmRule, on source: SiteSeries, _ step: Step) {
         self.rule = rule
-        self.meaning = meaning
+        meaning = step.rules.meaning(of: source)
+        followCorrections(of: source, step)
+    }
+
+    /// The exchange of a meter is no increase.
+    mutating func followCorrections(of source: SiteSeries, _ step: Step) {
+        guard rule.aggregate == .increase else { return }
+        let bootTime: Int64 = step.stamp.wall.rawValue - step.stamp.sinceBoot.nanoseconds / 1_000_000
+        exchanges = step.rules.catalogue.corrections(of: source.series, on: source.board)
+            .filter { $0.action == .exchange }.map { $0.times.lowerBound - bootTime..<$0.times.upperBound - bootTime }
+        timed?.setExchanges(exchanges)
     }
 
     /// - Parameter number: `nil` for a reading without a usable value.
     mutating func add(_ number: Double?, at time: Duration) {
         if rule.aggregate.followsTime {
-            if timed == nil { timed = TimedWindow(rule, meaning: meaning, at: time) }
+            if timed == nil {
+                timed = TimedWindow(rule, meaning: meaning, at: time)
+                timed?.setExchanges(exchanges)
+            }
             timed?.add(number, at: time)
         } else if let number, let length: Duration = rule.window {
             result = counted.add(number, at: time, length: length, rule.aggregate).flatMap { $0.isFinite ? $0 : nil }

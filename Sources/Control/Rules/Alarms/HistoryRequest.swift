@@ -1,4 +1,3 @@
-import Catalogue
 package import Model
 
 /// The stored readings of one series that the rules need after a start. The shell passes them to ``add(_:quality:at:)``
@@ -15,11 +14,11 @@ package struct HistoryRequest: Sendable {
         /// The time of the last reading.
         private(set) var lastReadingAt: Duration?
 
-        init(_ key: AlarmKey, rule: AlarmRule, meaning: SeriesMeaning, downtime: ClosedRange<Duration>?) {
+        init(_ key: AlarmKey, rule: AlarmRule, window: AlarmWindow, downtime: ClosedRange<Duration>?) {
             self.key = key
             self.rule = rule
             self.downtime = downtime
-            window = AlarmWindow(rule, meaning: meaning)
+            self.window = window
         }
 
         mutating func add(_ number: Double?, at time: Duration) {

@@ -78,6 +78,9 @@ struct TimedWindow: Sendable {
         since = end - watchedTime
     }
 
+    /// - Parameter periods: In milliseconds since the boot.
+    mutating func setExchanges(_ periods: [Range<Int64>]) { counter?.setExchanges(periods) }
+
     /// The source has shown that the last value still holds.
     mutating func confirm(at time: Duration) {
         advance(to: time.inSeconds)

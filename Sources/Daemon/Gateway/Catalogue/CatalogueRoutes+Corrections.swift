@@ -5,7 +5,6 @@ import Environment
 import Model
 import Posix
 import Statistics
-import Logging
 import Settings
 
 extension CatalogueRoutes {
@@ -26,7 +25,7 @@ extension CatalogueRoutes {
             var (correction, series) = try await parseCorrection(parameters)
             correction.author = request.author
             let effect = try await effect(of: correction, on: series)
-            try await save(correction, by: request.author)
+            try await task.save(correction, by: request.author)
             return .json(CorrectionDocument(correction, zone: zone, notes: effect + (await notesOnPeers())))
         case ("DELETE", 2):
             try parameters.finish()
@@ -37,7 +36,7 @@ extension CatalogueRoutes {
             }
             correction.isUndone = true
             correction.changedAt = context.clock.stamp.wall
-            try await save(correction, by: request.author)
+            try await task.save(correction, by: request.author)
             return .json(CorrectionDocument(correction, zone: zone))
         default: return .methodNotAllowed(request.path.count == 1 ? "GET, HEAD, POST" : "DELETE")
         }
@@ -177,25 +176,6 @@ extension CatalogueRoutes {
             )
         }
         return notes
-    }
-
-    private func save(_ correction: Correction, by author: String?) async throws(ControlError) {
-        let bucket = control.retirements
-        let others = context.catalogue.corrections.filter { $0.id != correction.id }
-        if others.count >= Correction.limit, !correction.isUndone {
-            guard let oldest = others.first(where: \.isUndone) else {
-                throw ControlError(
-                    .conflict, "there are \(Correction.limit) corrections already",
-                    hint: "undo some that are no longer needed")
-            }
-            try await bucket.set(oldest.bucketKey, to: nil)
-        }
-        try await bucket.set(correction.bucketKey, to: correction.json)
-        await task.readRetirements()
-        let change = (correction.isUndone ? "undone" : "made") + (author.map { " by \($0)" } ?? "")
-        context.logger.notice(
-            "correction \(correction.id) of \(correction.series) was \(change): \(correction.text(in: ZoneFiles.local))"
-        )
     }
 }
 

@@ -42,6 +42,11 @@ struct CatalogueTask: Sendable {
             group.addTask { try await control.retirements.follow { await readRetirements() } }
             group.addTask { await followDevices() }
             group.addTask { await saveAndAnnounce() }
+            group.addTask {
+                await readRetirements()
+                var watch: CalibrationWatch = CalibrationWatch(self)
+                await watch.run()
+            }
             if context.configuration.cluster != nil {
                 group.addTask { await followSharing() }
                 group.addTask { await learnFromPeers() }

@@ -127,9 +127,12 @@ extension [ValueRule] {
         first { $0.pattern.pattern == metric } ?? first { $0.pattern.matches(metric) }
     }
 
+    /// The rule of the metric that is stored under this name.
+    package func rule(forStored metric: String) -> ValueRule? { first { $0.rename == metric } ?? rule(for: metric) }
+
     /// What the rules say about the metric that is stored under this name.
     package func traits(ofStored metric: String) -> SeriesTraits {
-        guard let rule = first(where: { $0.rename == metric }) ?? rule(for: metric) else { return SeriesTraits() }
+        guard let rule = rule(forStored: metric) else { return SeriesTraits() }
         var traits = rule.traits
         // Earlier readings without a unit have the same scale only if the rule has none.
         if rule.scale == 1, rule.offset == 0, rule.loop == nil { traits.impliedUnit = rule.unit }
@@ -141,7 +144,7 @@ extension [ValueRule] {
 
     /// `true` if a `deadband` or a `min_interval` applies to the metric that is stored under this name.
     package func dropsReadings(ofStored metric: String) -> Bool {
-        guard let rule: ValueRule = first(where: { $0.rename == metric }) ?? rule(for: metric) else { return false }
+        guard let rule: ValueRule = rule(forStored: metric) else { return false }
         return rule.deadband != nil || rule.minimumInterval != nil
     }
 

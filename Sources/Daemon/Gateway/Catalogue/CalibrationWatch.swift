@@ -1,0 +1,123 @@
+import Catalogue
+import ControlAPI
+import Devices
+import Drivers
+import Environment
+import GatewayCore
+import GatewaySetup
+import KeyValue
+import Logging
+import Model
+import SavedFiles
+import Supervision
+import TOMLConfiguration
+
+/// Records an exchange when an edit changes the `scale` or `offset` of a counter, as the step of its dial is not
+/// consumption. The calibration of each counter is saved, so an edit also counts while the gateway is stopped.
+struct CalibrationWatch {
+    private static let space: KeySpace = KeySpace("catalogue")
+    private static let key: String = "calibrations"
+    private static let reasonPrefix: String = "its calibration was edited to "
+    private static let minute: Int64 = 60_000
+
+    private let task: CatalogueTask
+    private var context: GatewayContext { task.context }
+    /// By the series without its unit.
+    private var calibrations: [Series: String] = [:]
+
+    init(_ task: CatalogueTask) {
+        self.task = task
+        for entry in task.store.get(Self.key, in: Self.space).flatMap({ JSONValue($0) })?.elements ?? [] {
+            guard let device: DeviceID = DeviceID(validating: entry.text("device")) else { continue }
+            calibrations[Series(device: device, metric: entry.text("metric"))] = entry.text("calibration")
+        }
+    }
+
+    /// Follows the configuration without a pause, as an alarm must know of an exchange before the next reading.
+    mutating func run() async {
+        let changes: Changes = Changes(
+            of: [context.live.changes, context.core.newSeries, context.sharedCatalogue.changes], clock: context.clock)
+        var seen: Set<Series> = []
+        var revision: Int = -1
+        while await changes.next() {
+            let before: [Series: String] = calibrations
+            await recordEdits()
+            // A declaration may make a known series a counter.
+            if exchange(&revision, with: context.sharedCatalogue.revision) != revision { seen = [] }
+            await addCounters(except: &seen)
+            if calibrations != before { save() }
+        }
+    }
+
+    private mutating func recordEdits() async {
+        for (series, earlier) in calibrations {
+            let present: String? = calibration(of: series)
+            guard present != earlier else { continue }
+            calibrations[series] = present
+            if let present { await recordExchange(of: series, to: present) }
+        }
+    }
+
+    private mutating func addCounters(except seen: inout Set<Series>) async {
+        let isSite: Bool = context.configuration.site != nil
+        let all: [Series] = await context.core.read { core in
+            (core.latest.allEntries + (isSite ? core.copiedLatest.allEntries : [])).map(\.stored.reading.series)
+        }
+        let catalogue: Catalogue = context.catalogue
+        for series in all where seen.insert(series).inserted {
+            let name: Series = Series(device: series.device, metric: series.metric)
+            guard calibrations[name] == nil, catalogue.meaning(of: series, on: nil).meaning.kind.isCounter else {
+                continue
+            }
+            calibrations[name] = calibration(of: name)
+        }
+    }
+
+    /// Returns `nil` if no `[[device]]` reads the series.
+    private func calibration(of series: Series) -> String? {
+        let elements: [DeviceConfiguration] = context.configuration.elements(of: series.device, in: context.directory)
+        guard !elements.isEmpty else { return nil }
+        let rule: ValueRule? = elements.lazy.compactMap { $0.rules.rule(forStored: series.metric) }.first
+        let metric: String = rule?.rename == nil ? series.metric : rule?.pattern.pattern ?? ""
+        let ofRegister: Double? = elements.lazy.compactMap { ($0.source as? ModbusSettings)?.scale(of: metric) }.first
+        let scale: Double = (rule?.scale ?? 1) * (ofRegister ?? 1)
+        let numbers: [String] = [scale, rule?.offset ?? 0].map {
+            String(decoding: Value.number($0).plainText, as: UTF8.self)
+        }
+        return "scale \(numbers[0]) and offset \(numbers[1])"
+    }
+
+    private func recordExchange(of series: Series, to calibration: String) async {
+        let reason: String = Self.reasonPrefix + calibration
+        let own: LogOwners.Owner = LogOwners.Owner(node: context.node, name: context.name)
+        let board: String? = context.board(of: series.device, storedBy: own)
+        let last: Correction? = context.catalogue.corrections.last {
+            $0.series == series && $0.board == board && $0.reason?.hasPrefix(Self.reasonPrefix) == true
+        }
+        // A peer has recorded the same edit of the site file.
+        guard last?.reason != reason else { return }
+        // Gateways that get the edit together make one correction, and another edit in that minute gets another id.
+        let now: UnixTime = context.clock.stamp.wall
+        let start: Int64 = now.rawValue / Self.minute * Self.minute
+        let end: Int64 = start + 2 * Self.minute + Int64(reason.stableHash % 1000)
+        var exchange: Correction = Correction(.exchange, of: series, on: board, in: start..<end, at: now)
+        exchange.reason = reason
+        do { try await task.save(exchange, by: nil) } catch {
+            context.logger.warning("the edit of \(series) may count as consumption: \(error.message)")
+        }
+    }
+
+    private func save() {
+        var json: JSONWriter = JSONWriter()
+        json.array { json in
+            for (series, calibration) in calibrations.sorted(by: { $0.key < $1.key }) {
+                json.object { json in
+                    json.member("device", series.device.rawValue)
+                    json.member("metric", series.metric)
+                    json.member("calibration", calibration)
+                }
+            }
+        }
+        task.store.put(json.bytes, for: Self.key, in: Self.space)
+    }
+}

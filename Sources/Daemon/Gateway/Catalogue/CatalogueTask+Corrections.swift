@@ -1,0 +1,54 @@
+import Catalogue
+import ControlAPI
+import Logging
+import Model
+import Rules
+import Settings
+import TOMLConfiguration
+
+extension CatalogueTask {
+    /// Makes or undoes a correction. An exchange is also one of the sums and differences that have the meter as an
+    /// input now, so a later edit of their inputs changes nothing.
+    func save(_ correction: Correction, by author: String?) async throws(ControlError) {
+        try await store(correction, by: author)
+        guard correction.action == .exchange else { return }
+        let reason: String = "its input \(correction.series) has changed its dial"
+        if correction.isUndone {
+            for var other in context.catalogue.corrections
+            where other.reason == reason && other.times == correction.times && !other.isUndone {
+                other.isUndone = true
+                other.changedAt = correction.changedAt
+                try await store(other, by: author)
+            }
+            return
+        }
+        for rule in context.configuration.monitoring.derived
+        where [.sum, .difference].contains(rule.function) && rule.inputs.contains(correction.series.description) {
+            var other: Correction = Correction(
+                .exchange, of: Series(device: .derived, metric: rule.name), in: correction.times,
+                at: correction.changedAt)
+            other.reason = reason
+            other.author = correction.author
+            try await store(other, by: author)
+        }
+    }
+
+    private func store(_ correction: Correction, by author: String?) async throws(ControlError) {
+        let bucket: BuiltInBucket = control.retirements
+        let others: [Correction] = context.catalogue.corrections.filter { $0.id != correction.id }
+        if others.count >= Correction.limit, !correction.isUndone {
+            guard let oldest: Correction = others.first(where: \.isUndone) else {
+                throw ControlError(
+                    .conflict, "there are \(Correction.limit) corrections already",
+                    hint: "undo some that are no longer needed")
+            }
+            try await bucket.set(oldest.bucketKey, to: nil)
+        }
+        try await bucket.set(correction.bucketKey, to: correction.json)
+        await readRetirements()
+        let change: String = (correction.isUndone ? "undone" : "made") + (author.map { " by \($0)" } ?? "")
+        context.logger.notice(
+            "correction \(correction.id) of \(correction.series) was \(change): \(correction.text(in: ZoneFiles.local))"
+        )
+    }
+}
