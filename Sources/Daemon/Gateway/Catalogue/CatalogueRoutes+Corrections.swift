@@ -102,9 +102,12 @@ extension CatalogueRoutes {
             metrics = DeviceOutline(all.map(\.entry)).entries.prefix(5).map { "\(device)/\($0.metric)" }
             let found = all.filter { $0.entry.metric == name[end...].dropFirst() }
             let chosen = found.filter { gateway == nil || $0.identity.board == nil || $0.identity.board == gateway }
-            if chosen.count == 1 { return chosen[0] }
+            // A series has one entry for each unit that it has had.
+            if Set(chosen.map(\.identity.board)).count == 1, let newest = chosen.max(by: { $0.readAt < $1.readAt }) {
+                return newest
+            }
             guard !found.isEmpty else { continue }
-            let boards = found.compactMap(\.identity.board).joined(separator: " and ")
+            let boards = Set(found.compactMap(\.identity.board)).sorted().joined(separator: " and ")
             throw ControlError(.badRequest, "\(found[0].name) is on \(boards)", hint: "choose with --gateway")
         }
         throw ControlError(

@@ -11,6 +11,8 @@ struct ShownSeries: Sendable {
     private(set) var rank = 0
     /// The gateway or the site that its newest value carries.
     private(set) var gateway: String?
+    /// The time of its newest value.
+    private(set) var readAt: UnixTime = UnixTime(0)
 
     init(_ series: Series, on board: String?, meaning: SeriesMeaning, type: DeviceOutline.ValueType) {
         identity = SeriesIdentity(
@@ -24,6 +26,7 @@ struct ShownSeries: Sendable {
             newest.series, on: board,
             meaning: catalogue.meaning(of: newest.series, on: board, isNumber: type == .number).meaning, type: type)
         self.gateway = gateway
+        readAt = newest.stamp.wall
     }
 
     /// Without the unit.
