@@ -26,6 +26,7 @@ actor WindowPages {
     private let form: Form
     private var remarks: RowRemarks
     private var remarkCount = 0
+    private var hasNamedMeter: Bool = false
 
     nonisolated var unownedExecutor: UnownedSerialExecutor { history.threads.queries.asUnownedSerialExecutor() }
 
@@ -101,7 +102,11 @@ actor WindowPages {
 
     private func notes(on row: WindowRow) -> [String] {
         guard remarkCount < Self.remarkLimit else { return [] }
-        let notes = remarks.remarks(on: row).map { "\(row.identity.series): \($0)" }
+        var notes = remarks.remarks(on: row).map { "\(row.identity.series): \($0)" }
+        // These are the columns of a CSV file by default.
+        if choice == .listed(Aggregate.usual), row.meaning.kind.isCounter, !exchange(&hasNamedMeter, with: true) {
+            notes.append("\(row.identity.series) is a meter: for its consumption, choose the aggregate increase")
+        }
         remarkCount += notes.count
         return remarkCount < Self.remarkLimit ? notes : notes + ["for any further remarks, select fewer series"]
     }
