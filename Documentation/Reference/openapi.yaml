@@ -812,6 +812,14 @@ components:
         every: { type: [string, 'null'], description: 'The length of bars: 5 minutes, hour, day, month or year' }
         step_ms: { type: integer, description: 'For months, that of the shortest' }
         traces: { type: array, items: { $ref: '#/components/schemas/ChartTrace' }, description: 'In the order of the request' }
+    ChartAccount:
+      type: object
+      required: [first, last, added, left_out]
+      properties:
+        first: { type: number, description: 'The meter''s reading at the beginning of the range' }
+        last: { type: number }
+        added: { type: number, description: 'For resets, rollovers and falls' }
+        left_out: { type: number, description: 'Rises that are not consumption' }
     ChartExtreme:
       type: object
       required: [value, t]
@@ -839,11 +847,13 @@ components:
         unit: { type: [string, 'null'] }
         kind: { type: string, description: 'counter, flag or number' }
         total: { type: [number, 'null'], description: 'The use of a counter, or the seconds for which a boolean was true' }
+        account: { $ref: '#/components/schemas/ChartAccount', description: 'The total of a counter is last - first + added - left_out' }
         after_gap: { type: boolean, description: 'The total includes the use of a gap that began before the range' }
         lowest: { anyOf: [{ $ref: '#/components/schemas/ChartExtreme' }, { type: 'null' }] }
         highest: { anyOf: [{ $ref: '#/components/schemas/ChartExtreme' }, { type: 'null' }] }
         steps: { type: array, items: { $ref: '#/components/schemas/ChartStep' }, description: 'Nothing is known of the time between two that do not touch' }
         notes: { type: array, items: { type: string }, description: 'What was left out, doubted or corrected' }
+        notes_summary: { type: string, description: 'What the notes on a counter are about, in a few words' }
     Cluster:
       type: object
       required: [address, linked, departure, link_error, mdns, key, members, copies_wanted, under_replicated, lacking_gateways, link, queries, ignored]
@@ -1122,6 +1132,7 @@ components:
         rank: { type: integer, description: '0 for the most telling value of its device' }
         is_main: { type: boolean, description: 'One of the few values that its device exists for' }
         is_meter: { type: boolean, description: 'A counter whose use no other counter of its device includes' }
+        total_label: { type: string, description: 'The tariffs of a device with the same text add up to one meter' }
     Message:
       type: object
       required: [number, t, topic, bytes, retained, stored, readings, rejected, dropped, errors]

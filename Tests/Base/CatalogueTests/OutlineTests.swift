@@ -14,6 +14,21 @@ import Testing
             })
     }
 
+    @Test(arguments: ["", " energy_import=kWh"]) func `tariffs add up unless the meter sends their total`(total: String)
+    {
+        let entries = outline(
+            "energy_import_t1=kWh energy_import_t2=kWh energy_export_t1=kWh energy_export_t2=kWh power_import=kW "
+                + "voltage_l1=V" + total
+        ).entries
+        let meters = entries.filter(\.isMeter).map { $0.totalLabel ?? $0.metric }
+        #expect(
+            meters == (total.isEmpty ? ["Energy import", "Energy import"] : ["energy_import"]) + [
+                "Energy export", "Energy export",
+            ])
+        let imported = total.isEmpty ? "energy_import_t1" : "energy_import"
+        #expect(entries.filter(\.isMain).map(\.metric) == ["power_import", imported, "energy_export_t1", "voltage_l1"])
+    }
+
     @Test(arguments: [
         ("flow_temperature_c=°C total_m3=m³ target_m3=m³ status=text", ["Volume", "Flow temperature"]),
         ("DS18B20-1.Id=text DS18B20-1.Temperature=°C DS18B20-2.Temperature=°C", ["Temperature 1", "Temperature 2"]),

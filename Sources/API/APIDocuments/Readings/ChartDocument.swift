@@ -38,17 +38,36 @@ package struct ChartDocument: Document {
         }
     }
 
+    /// The total of a counter is `last` − `first` + `added` − `left_out`.
+    package struct Account: Document {
+        package var first: Double = 0
+        package var last: Double = 0
+        package var added: Double = 0
+        package var leftOut: Double = 0
+
+        package init() {}
+
+        package mutating func declare(_ member: inout Members) {
+            member("first", &first, "The meter's reading at the beginning of the range")
+            member("last", &last)
+            member("added", &added, "For resets, rollovers and falls")
+            member("left_out", &leftOut, "Rises that are not consumption")
+        }
+    }
+
     package struct Trace: Document {
         package var device = ""
         package var metric = ""
         package var unit: String?
         package var kind = ""
         package var total: Double?
+        package var account: Account?
         package var isAfterGap: Bool?
         package var lowest: Extreme?
         package var highest: Extreme?
         package var steps: [Step] = []
         package var notes: [String] = []
+        package var summaryOfNotes: String?
 
         package init() {}
 
@@ -58,12 +77,14 @@ package struct ChartDocument: Document {
             member("unit", &unit)
             member("kind", &kind, "counter, flag or number")
             member("total", &total, "The use of a counter, or the seconds for which a boolean was true")
+            member.ifPresent("account", &account, "The total of a counter is last - first + added - left_out")
             member.ifPresent(
                 "after_gap", &isAfterGap, "The total includes the use of a gap that began before the range")
             member("lowest", &lowest)
             member("highest", &highest)
             member("steps", &steps, "Nothing is known of the time between two that do not touch")
             member("notes", &notes, "What was left out, doubted or corrected")
+            member.ifPresent("notes_summary", &summaryOfNotes, "What the notes on a counter are about, in a few words")
         }
     }
 

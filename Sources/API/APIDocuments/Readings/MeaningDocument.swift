@@ -19,6 +19,7 @@ package struct MeaningDocument: Document {
     package var rank = 0
     package var isMain = false
     package var isMeter = false
+    package var totalLabel: String?
 
     package init() {}
 
@@ -40,6 +41,7 @@ package struct MeaningDocument: Document {
         member("rank", &rank, "0 for the most telling value of its device")
         member("is_main", &isMain, "One of the few values that its device exists for")
         member("is_meter", &isMeter, "A counter whose use no other counter of its device includes")
+        member.ifPresent("total_label", &totalLabel, "The tariffs of a device with the same text add up to one meter")
     }
 }
 

@@ -106,6 +106,27 @@ function timeAtCursor([first, ...others], cursor) {
   return span < 4 * HOUR ? `${shortDate(cursor)}, ${exactTime(cursor)}` : dateAndTime(cursor);
 }
 
+/**
+ * The lines that yield a counter's total.
+ * @param {Trace} trace
+ */
+function arithmetic({ account, total, unit }) {
+  if (!account || total == null) return null;
+  /** @type {[string, number][]} */
+  const lines = [["Last reading", account.last], ["− First reading", account.first]];
+  if (account.added) lines.push(["+ Added for resets and falls", account.added]);
+  if (account.left_out) lines.push(["− Left out", account.left_out]);
+  lines.push(["= Total", total]);
+  return element("table.arithmetic", { "aria-label": "How the total follows from the meter" }, element("tbody", {}, lines.map(([label, value]) =>
+    element("tr", {}, element("th", { scope: "row" }, label), element("td", {}, value.toLocaleString(undefined, { maximumFractionDigits: 3 }) + unitSuffix(unit))))));
+}
+
+/** @param {Trace} trace */
+function foldedNotes({ notes, notes_summary: summary }) {
+  const lines = notes.map(text => element("small.warn", {}, sentence(text)));
+  return summary && notes.length > 1 ? element("details.notes", {}, element("summary.warn", {}, `${counted(notes.length, "note")}: ${summary}`), lines) : lines;
+}
+
 /** @param {Trace} trace @param {number} index @param {boolean} isLoading */
 function legendEntry(trace, index, isLoading) {
   const { series, kind, unit, total, steps, texts = [] } = trace, reading = latestOf(series), all = chosenSeries();
@@ -123,10 +144,11 @@ function legendEntry(trace, index, isLoading) {
       all.length > 1 && iconButton("close", `Remove ${seriesTitle(series)}`, () => location.hash = seriesLink(all.filter(other => !isSameSeries(other, series))))),
     element("dl", {}, facts, reading && element("div", {}, element("dt", {}, kind === "counter" ? "Meter reading" : "Latest"),
       element(`dd.${kind}.${isStale(reading) ? "stale" : "current"}`, {}, detailed(displayText(reading), ago(reading.t))))),
+    !isLoading && arithmetic(trace),
     trace.every && element("small", {}, `Each bar is the consumption per ${trace.every}.`,
       steps.some(step => step.after_gap) && " A pale, dashed bar includes the consumption during the preceding gap."),
     isEmpty && note(steps.length ? "No change in this period." : "No readings in this period."),
-    limits.length > 0 && element("small", {}, "Alarm limits – " + limits.join("; ")), trace.notes.map(text => element("small.warn", {}, sentence(text))),
+    limits.length > 0 && element("small", {}, "Alarm limits – " + limits.join("; ")), foldedNotes(trace),
     texts.length > 0 && table(seriesTitle(series), ["Time", "Value"], texts,
       ({ t, value }) => [`${shortDate(t)}, ${exactTime(t)}`, String(value)], "", "texts" + index));
 }
@@ -174,6 +196,7 @@ function chartView() {
       element("div.toolbar", {}, iconButton("earlier", "Earlier", () => shift(range, -1)), element("strong", {}, rangeText(range)),
         iconButton("later", "Later", () => shift(range, 1), { "aria-disabled": String(reachesNow(range)) })),
       traces.length ? interactivePlot(traces, range) : element("p.placeholder", {}, chartTraces.error ? "" : "Loading…"),
+      element("small.zone", {}, `Times are in the zone ${TIME_ZONE}.`),
       element("div.actions", {}, iconButton("plus", "Zoom in", () => zoom(range, 0.5)), iconButton("minus", "Zoom out", () => zoom(range, 2)),
         series.length < MOST_SERIES && button("Compare…", chooseSeries), button("Download…", () => chooseDownload(series, range)))),
     element("div.legends", {}, traces.map((trace, index) => legendEntry(trace, index, !loaded))),

@@ -28,7 +28,7 @@ const hasAlarm = ({ device, metric }) => alarms.value?.alarms.some(alarm => alar
 function valueLink(device, reading, isHeadline, { label = labelOf(reading, device.settings), text = displayText(reading), period } = {}) {
   const isOld = isStale(reading) || isSilent(device), isAlarming = hasAlarm(reading), tone = isAlarming ? "alarming" : "";
   const attributes = {
-    href: chartLink(reading, { period }), "data-key": reading.metric + reading.unit,
+    href: period ? meterLink(reading, { period }) : chartLink(reading, { period }), "data-key": reading.metric + reading.unit,
     "aria-label": `${device.name}, ${label}: ${text}${isOld ? ", not current" : ""}${isAlarming ? ", alarm" : ""}`,
   };
   return element(`a.${isHeadline ? "headline" : "reading"}.${isOld ? "stale" : tone}`, attributes,
@@ -60,13 +60,14 @@ const isMeter = reading => meaningOf(reading)?.is_meter;
 function valueOnCard(reading, today) {
   const trace = today?.get(reading), { total, unit } = trace ?? {};
   if (!isMeter(reading) || today && total == null) return { text: displayText(reading, roughly) };
-  return { label: labelOf(reading).replace(/( today)?$/i, " today") + gapRemark(trace), text: total == null ? "…" : amount(roughly(total), unit), period: "day" };
+  const label = meaningOf(reading)?.total_label ?? labelOf(reading);
+  return { label: label.replace(/( today)?$/i, " today") + gapRemark(trace), text: total == null ? "…" : amount(roughly(total), unit), period: "day" };
 }
 
 /** @param {Device} device @param {Map<Reading, API.ChartTrace> | null} today */
 function deviceCard(device, today) {
   const relay = relayOf(device), trouble = model.lostAt ? "" : troubleOf(device), controls = relay ? controlsOf(device.id) : [];
-  const shown = [...new Set([...cardValues(device), ...device.readings.filter(hasAlarm)])];
+  const shown = [...new Set([...cardValues(device), ...device.readings.filter(hasAlarm)])].filter(isFirstTariff);
   const rest = device.readings.filter(reading => !shown.includes(reading) && (!relay || reading.metric !== "switched")).length;
   const age = shown.length ? (shown.some(isPeriodic) ? "" : "Reported ") + ago(lastHeard(device)) : !relay && "No readings yet";
   return element(`article.card.device.${controls.length ? "wide" : ""}`, { "data-key": device.id + "\n" + device.gateway },
@@ -105,7 +106,7 @@ function cardSections(devices) {
   const { shown, pager } = paged(sections.flatMap(([, members]) => members), CARDS_PER_PAGE), onPage = new Set(shown);
   // A site with one page of cards asks for all its meters, so that a search needs no request.
   const meters = (devices.length > CARDS_PER_PAGE ? shown : devices).flatMap(cardValues).filter(isMeter);
-  const today = readTotals(todaysUse, meters, periodRange("day", now()));
+  const today = readMeterTotals(todaysUse, meters, periodRange("day", now()));
   return element("div.sections", {}, sections.map(([title, members]) => {
     const cards = members.filter(device => onPage.has(device)).map(device => deviceCard(device, today));
     return cards.length > 0 && element("section", { "data-key": title }, heading(title), element("div.cards", {}, cards));

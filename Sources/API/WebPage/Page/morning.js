@@ -61,9 +61,9 @@ function summaryText({ kind, total, lowest, highest, unit }) {
  */
 function summaryRows(devices, resource, range, select) {
   const candidates = devices.flatMap(device => select(device).map((reading, index) =>
-    ({ reading, label: index ? titleOf(reading) : device.name, importance: importanceOf(device, reading) })));
+    ({ reading, label: index ? `${device.name} · ${meaningOf(reading)?.total_label ?? labelOf(reading)}` : device.name, importance: importanceOf(device, reading) })));
   candidates.sort((one, other) => other.importance - one.importance);
-  const totals = readTotals(resource, candidates.map(({ reading }) => reading), range);
+  const totals = readMeterTotals(resource, candidates.map(({ reading }) => reading), range);
   const rows = candidates.map(candidate => {
     const trace = totals?.get(candidate.reading), quantity = `${meaningOf(candidate.reading)?.quantity} ${trace?.unit}`;
     const size = trace?.total ?? -(trace?.lowest?.value ?? 0);
@@ -72,7 +72,7 @@ function summaryRows(devices, resource, range, select) {
   const leading = rows.filter(row => row.importance > 1 || row === rows.find(other => other.quantity === row.quantity));
   // A row takes its place before its answer comes, so that the switches below do not move under a finger.
   return [...new Set([...leading, ...rows])].slice(0, ROWS_OF_ONE_KIND)
-    .map(({ reading, label, value = "…" }) => ({ label, value, href: chartLink(reading, { since: range.since, until: range.until }) }));
+    .map(({ reading, label, value = "…" }) => ({ label, value, href: meterLink(reading, { since: range.since, until: range.until }) }));
 }
 
 /** @param {Device} device */
@@ -85,7 +85,7 @@ function morningCard(devices) {
   const yesterday = periodRange("day", atHour(now(), 12, -1)), night = nightRange(yesterday.since);
   const groups = [
     summaryGroup(now() < night.until ? "Tonight" : "Last night", summaryRows(devices, nightExtremes, night, mainTemperature)),
-    summaryGroup("Used yesterday", summaryRows(devices, yesterdaysUse, yesterday, device => device.readings.filter(isMeter))),
+    summaryGroup("Used yesterday", summaryRows(devices, yesterdaysUse, yesterday, device => device.readings.filter(isMeter).filter(isFirstTariff))),
     summaryGroup("Ran yesterday", summaryRows(devices, yesterdaysRuns, yesterday, device => device.readings.filter(({ metric }) => metric === "switched"))),
   ];
   const starts = rules.value.controls.filter(({ next_t }) => next_t).sort((one, other) => Number(one.next_t) - Number(other.next_t));

@@ -15,12 +15,22 @@ function reportTable({ title, columns, rows, total, plain_title: plainTitle = ti
 }
 
 /**
+ * Paper has all notes. On a screen, many are folded.
+ * @param {string[]} notes
+ */
+function reportNotes(notes) {
+  const lines = () => notes.map(text => note(sentence(text)));
+  if (notes.length <= 5) return lines();
+  return [element("details.notes.unprinted", {}, element("summary", {}, counted(notes.length, "note")), lines()), element("div.printed", {}, lines())];
+}
+
+/**
  * The alarms precede the extremes, which may fill the first page. A gateway of an earlier version, which may have taken the address over, has no summary.
  * @param {API.Report} report
  */
 function reportBody({ summary = [], notes, tables: [alarmTable, ...daily] }) {
   const leading = new Set([...summary.filter(({ title }) => title === "Meters"), alarmTable, ...summary]);
-  return [[...leading].map(reportTable), heading("Notes"), notes.map(text => note(sentence(text))), element("div.daily", {}, daily.map(reportTable))];
+  return [[...leading].map(reportTable), heading("Notes"), reportNotes(notes), element("div.daily", {}, daily.map(reportTable))];
 }
 
 function reportView() {

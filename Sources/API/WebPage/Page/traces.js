@@ -69,6 +69,54 @@ function readTotals(resource, readings, range) {
 }
 
 /**
+ * The tariffs that add up to the meter of a reading, or else only that reading.
+ * @param {Reading} reading
+ */
+function tariffsOf(reading) {
+  const label = meaningOf(reading)?.total_label;
+  const device = label ? allDevices().find(device => device.readings.includes(reading)) : undefined;
+  return device?.readings.filter(other => meaningOf(other)?.total_label === label) ?? [reading];
+}
+
+/**
+ * As `readTotals`, but each reading gets the sum of its meter's tariffs. That is unknown if the total of one is.
+ * @param {Resource<API.Chart>} resource
+ * @param {Reading[]} readings
+ * @param {Span} range
+ * @returns {Map<Reading, API.ChartTrace> | null}
+ */
+function readMeterTotals(resource, readings, range) {
+  const totals = readTotals(resource, [...new Set(readings.flatMap(tariffsOf))], range);
+  if (!totals) return null;
+  const sums = new Map(totals);
+  for (const [reading, trace] of totals) {
+    const parts = tariffsOf(reading).map(tariff => totals.get(tariff));
+    if (parts.length === 1) continue;
+    const total = parts.every(part => part?.total != null) ? parts.reduce((sum, part) => sum + Number(part?.total), 0) : null;
+    sums.set(reading, { ...trace, total, after_gap: parts.some(part => part?.after_gap) });
+  }
+  return sums;
+}
+
+/**
+ * The chart of a reading, together with the other tariffs of its meter.
+ * @param {Reading} reading
+ * @param {Members} range
+ */
+function meterLink(reading, range) {
+  const others = tariffsOf(reading).filter(other => other !== reading).map(seriesOf).map(({ device, metric, gateway }) => [device, metric, gateway]);
+  return chartLink(reading, others.length ? { ...range, with: JSON.stringify(others) } : range);
+}
+
+/**
+ * `false` for the further tariffs of a meter among these readings, for which the first one stands.
+ * @param {Reading} reading
+ * @param {number} index
+ * @param {Reading[]} all
+ */
+const isFirstTariff = (reading, index, all) => !all.slice(0, index).some(earlier => tariffsOf(earlier).includes(reading));
+
+/**
  * Marks a bar or a total that includes the use of an earlier time without readings.
  * @param {{after_gap?: boolean} | undefined} use
  */

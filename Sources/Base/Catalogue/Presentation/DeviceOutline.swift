@@ -26,6 +26,9 @@ package struct DeviceOutline: Sendable {
         package fileprivate(set) var isMain = false
         /// `true` for a counter whose use no other counter of the device includes.
         package fileprivate(set) var isMeter = false
+        /// For one of several tariffs of a meter that sends no total: the label of their sum, and their number.
+        package fileprivate(set) var totalLabel: String?
+        package fileprivate(set) var tariffCount: Int = 0
         /// `true` for a setting, an id, a value in a second unit, or a part of a meter.
         package fileprivate(set) var isIncidental = false
 
@@ -44,6 +47,12 @@ package struct DeviceOutline: Sendable {
         fileprivate var sortKey: String {
             (lowercasedWords(of: label).contains(where: ["returned", "export", "production"].contains) ? "~" : "")
                 + label
+        }
+        /// The metric without its tariff: `energy_import` for `energy_import_t1`; `nil` if it names none.
+        fileprivate var stem: String? {
+            let words: [Substring] = metric.split(separator: "_")
+            let rest: [Substring] = words.filter { !["t1", "t2", "t3", "t4"].contains($0.lowercased()) }
+            return isCounter && rest.count == words.count - 1 && !rest.isEmpty ? rest.joined(separator: "_") : nil
         }
         fileprivate var measure: String? { meaning.unit.flatMap(UnitConversion.quantity) }
     }
@@ -89,6 +98,7 @@ package struct DeviceOutline: Sendable {
             all[index].isMeter =
                 entry.isCounter && (entry.role == .main || !totals.contains { Self.includes($0, entry) })
         }
+        Self.groupTariffs(&all)
         let hasCelsius = all.contains { $0.meaning.unit == "°C" }
         let ranked = all.map {
             (importance: Self.importance(of: $0, hasCelsius: hasCelsius), key: $0.sortKey, entry: $0)
@@ -97,13 +107,38 @@ package struct DeviceOutline: Sendable {
         }
         all = ranked.map(\.entry)
         for index in all.indices { all[index].isIncidental = ranked[index].importance == .incidental }
-        let telling = ranked.count { $0.importance < .other }
-        let measured = ranked.count { $0.importance <= .other }
+        // The first tariff stands for the sum of all.
+        let places: [Int] = all.indices.filter { place in
+            all[place].totalLabel == nil || !all[..<place].contains { $0.totalLabel == all[place].totalLabel }
+        }
+        let telling = places.count { ranked[$0].importance < .other }
+        let measured = places.count { ranked[$0].importance <= .other }
         let count = telling > 0 && measured > Self.mainLimit ? telling : max(measured, 1)
-        var main = Array(all.indices.prefix(min(count, Self.mainLimit)))
+        var main = Array(places.prefix(min(count, Self.mainLimit)))
         if let meter = all.firstIndex(where: \.isMeter), !main.contains(meter) { main[main.count - 1] = meter }
         for index in main { all[index].isMain = true }
         entries = all
+    }
+
+    /// Tariffs are parts of the total if the meter sends one, and are otherwise added up.
+    private static func groupTariffs(_ all: inout [Entry]) {
+        func subject(_ metric: String) -> Set<Substring> {
+            Set(metric.lowercased().split(separator: "_")).subtracting(["total"])
+        }
+        for case (let stem?, let places) in Dictionary(grouping: all.indices, by: { all[$0].stem }) {
+            let unit: String? = all[places[0]].meaning.unit
+            let hasTotal: Bool = all.contains { $0.isCounter && subject($0.metric) == subject(stem) }
+            let count: Int = Set(places.map { all[$0].metric }).count
+            let canAdd: Bool = count > 1 && count == places.count && places.allSatisfy { all[$0].meaning.unit == unit }
+            for place in places where all[place].isMeter {
+                if hasTotal {
+                    all[place].isMeter = all[place].isDeclaredMain
+                } else if canAdd {
+                    all[place].totalLabel = PlainWords.label(of: stem, unit: unit)
+                    all[place].tariffCount = count
+                }
+            }
+        }
     }
 
     private static func isPart(_ entry: Entry) -> Bool {

@@ -46,6 +46,7 @@ struct CatalogueRoutes: Sendable {
                 $0.rank = series.rank
                 $0.isMain = entry.isMain
                 $0.isMeter = entry.isMeter
+                $0.totalLabel = entry.totalLabel
                 guard series.unit.symbol != entry.meaning.unit else { return }
                 $0.displayUnit = series.unit.symbol
                 $0.displayFactor = series.unit.conversion.factor

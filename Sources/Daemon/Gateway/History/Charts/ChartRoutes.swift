@@ -83,13 +83,26 @@ struct ChartRoutes: Sendable {
     {
         var (rows, remarks) = try rows(of: series, chart)
         var traces = series.map(\.emptyTrace)
+        var totals: [MeterTotal] = series.map { _ in MeterTotal() }
         let notes = try await rows.readAll { row in
             for place in series.indices where series[place].has(row) {
                 series[place].add(row, within: chart.range, to: &traces[place])
+                series[place].add(row, to: &totals[place])
                 traces[place].notes += remarks.remarks(on: row)
             }
         }
-        for place in traces.indices { traces[place].notes += notes }
+        for place in traces.indices {
+            traces[place].notes += notes
+            traces[place].summaryOfNotes = totals[place].summary
+            traces[place].account = totals[place].account.map { account in
+                ChartDocument.Account {
+                    $0.first = account.first
+                    $0.last = account.last
+                    $0.added = account.added
+                    $0.leftOut = account.leftOut
+                }
+            }
+        }
         return traces
     }
 

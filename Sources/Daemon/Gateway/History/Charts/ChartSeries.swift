@@ -76,6 +76,13 @@ struct ChartSeries: Sendable {
         if highest > trace.highest?.value ?? -.infinity { trace.highest = Self.extreme(highest, at: step.start) }
     }
 
+    func add(_ row: WindowRow, to total: inout MeterTotal) {
+        guard shown.isCounter, let conversion = UnitConversion(from: row.identity.series.unit, to: unit.symbol) else {
+            return
+        }
+        total.add(row, conversion: conversion)
+    }
+
     private static func extreme(_ value: Double, at time: UnixTime) -> ChartDocument.Extreme {
         ChartDocument.Extreme {
             $0.value = value

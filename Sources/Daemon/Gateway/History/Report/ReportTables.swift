@@ -22,15 +22,43 @@ extension ReportDocument.Table {
             return [title, correction.text(in: month.zone), origin, correction.id].map(Value.text)
         }
         return [
-            Self(
-                "Meters", columns: ["Meter", "Used", "Unit", "No data (h)", "Remarks"],
-                rows: series.compactMap(\.meterRow)),
+            meters(series),
             Self(
                 "Extremes",
                 columns: ["Value", "Lowest", "On", "Highest", "On", "Unit", "Beyond limits (min)", "No data (h)"],
                 rows: series.compactMap(\.extremesRow)),
             Self("Corrections", columns: ["Value", "Correction", "Made", "Id"], rows: made),
         ].filter { !$0.rows.isEmpty }
+    }
+
+    /// The columns that people see read as the arithmetic of the use. The sum of a meter's tariffs follows them.
+    private static func meters(_ series: [ReportedSeries]) -> Self {
+        var table: Self = Self(
+            "Meters",
+            columns: [
+                "Meter", "Used", "Unit", "No data (h)", "Remarks", "First reading", "Last reading", "Added", "Left out",
+            ])
+        table.shown = [0, 5, 6, 7, 8, 1, 2, 3, 4]
+        for (place, meter) in series.enumerated() {
+            guard let row: [Value?] = meter.meterRow else { continue }
+            table.rows.append(row)
+            guard let title: String = meter.titleOfTotal,
+                !series[(place + 1)...].contains(where: { $0.titleOfTotal == title })
+            else { continue }
+            let tariffs: [[Value?]] = series.filter { $0.titleOfTotal == title }.compactMap(\.meterRow)
+            // A pattern may have selected only some of them.
+            if tariffs.count == meter.shown.entry.tariffCount { table.rows.append(sum(of: tariffs, titled: title)) }
+        }
+        return table
+    }
+
+    /// A figure that one of the rows lacks is unknown.
+    private static func sum(of rows: [[Value?]], titled title: String) -> [Value?] {
+        func numbers(_ column: Int) -> [Double] { rows.compactMap { $0[column]?.asNumber } }
+        func sum(_ column: Int) -> Value? {
+            numbers(column).count < rows.count ? nil : .number((numbers(column).reduce(0, +) * 1000).rounded() / 1000)
+        }
+        return [.text(title), sum(1), rows[0][2], numbers(3).max().map(Value.number), .text("")] + (5...8).map(sum)
     }
 
     /// The alarms that were active in the month.

@@ -18,6 +18,8 @@ struct ReportedSeries {
     /// Scripts find its table by this, so it has the metric where ``plainTitle`` has a label.
     let title: String
     let plainTitle: String
+    /// The title of the sum of a meter's tariffs, if this is one of them.
+    let titleOfTotal: String?
     /// The narrowest limits of the alarms that watch its values.
     let limits: ValueLimits
     var remarks: [String] = []
@@ -27,8 +29,12 @@ struct ReportedSeries {
     /// No readings are missing after it.
     private let endOfService: UnixTime
     private var columns: [Column]
+    /// In the display unit.
+    private var meter: MeterTotal = MeterTotal()
     /// For each day, the minutes in which it has a value.
     private var knownMinutes: [Double]
+    /// By the index of the day, the minutes in which a boolean was false.
+    private var falseMinutes: [Int: Double] = [:]
 
     /// - Parameter place: The end of its titles, such as " on north".
     init(_ shown: ShownSeries, place: String, limits: ValueLimits, month: ReportMonth, _ catalogue: Catalogue) {
@@ -37,6 +43,7 @@ struct ReportedSeries {
         let deviceName = catalogue.name(of: device) ?? device.rawValue
         title = "\(deviceName): \(shown.entry.meaning.name ?? shown.name.metric)\(place)"
         plainTitle = shown.title(in: catalogue, separator: ": ") + place
+        titleOfTotal = shown.entry.totalLabel.map { "\(deviceName): \($0), all tariffs\(place)" }
         self.limits = shown.isCounter || shown.entry.type == .flag ? ValueLimits() : limits
         self.month = month
         knownMinutes = month.days.map { _ in 0 }
@@ -83,6 +90,9 @@ struct ReportedSeries {
     mutating func add(_ row: WindowRow) {
         guard let day = month.days.firstIndex(where: { $0.lowerBound == row.window.lowerBound }) else { return }
         knownMinutes[day] = minutes(of: day) * (row.value(.known)?.asNumber ?? 0)
+        // The known time has ten digits, and its error must not become a minute.
+        falseMinutes[day] = row.value(.timeOn)?.asNumber.map { max(knownMinutes[day] - $0 / 60 - 1e-3, 0).rounded(.up) }
+        if shown.isCounter { meter.add(row, conversion: shown.unit.conversion) }
         for place in columns.indices {
             let aggregate = columns[place].aggregate
             // A few seconds beyond a limit must not show as none.
@@ -119,6 +129,12 @@ struct ReportedSeries {
             values: columns[0].values.mapValues { unit.conversion($0) })
     }
 
+    /// The contact of a door is true while that is closed, but people ask how long it was open.
+    private var timeOpen: Column? {
+        guard shown.entry.type == .flag, PlainWords.states(of: shown.entry.metric)[0] == "Open" else { return nil }
+        return Column(aggregate: .count, title: "Open (min)", values: falseMinutes)
+    }
+
     private func total(of column: Column) -> Double? {
         let days = column.values.sorted { $0.key < $1.key }
         guard !days.isEmpty else { return nil }
@@ -144,7 +160,7 @@ struct ReportedSeries {
     var table: ReportDocument.Table {
         // Programs rely on the column in the series' own unit, so one in the display unit is added.
         let isConverted = shown.isCounter && shown.unit.symbol != shown.entry.meaning.unit
-        let all = columns + [gaps] + (isConverted ? [use] : [])
+        let all = columns + [gaps] + (isConverted ? [use] : []) + [timeOpen].compactMap(\.self)
         var table = ReportDocument.Table(title, columns: ["Day"] + all.map(\.title))
         table.rows = month.days.indices.map { day in [date(of: day)] + all.map { Self.cell($0.values[day], of: $0) } }
         table.total = [.text("Month")] + all.map(totalCell)
@@ -153,6 +169,7 @@ struct ReportedSeries {
         table.device = shown.name.device.rawValue
         table.metric = shown.name.metric
         if isConverted { table.shown = [0, 3, 2] }
+        if timeOpen != nil { table.shown = [0, 4, 2, 3] }
         return table
     }
 
@@ -161,10 +178,12 @@ struct ReportedSeries {
 
     var meterRow: [Value?]? {
         guard shown.isCounter else { return nil }
+        let account: MeterAccount? = meter.account
+        let figures: [Double?] = [account?.first, account?.last, account?.added, account?.leftOut]
         return [
             .text(plainTitle), totalCell(of: use), .text(shown.unit.symbol ?? ""), missingHours,
-            .text(notes.isEmpty ? "" : "see the notes"),
-        ]
+            .text(meter.summary ?? (notes.isEmpty ? "" : "see the notes")),
+        ] + figures.map { Self.cell($0, of: use) }
     }
 
     var extremesRow: [Value?]? {
