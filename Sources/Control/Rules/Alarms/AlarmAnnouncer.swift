@@ -121,9 +121,10 @@ struct AlarmAnnouncer: Sendable {
         clear(change, alarm.key, &step)
     }
 
-    /// Takes back the notifications of an active alarm, unless one has been delivered.
+    /// Takes back the notifications of an active alarm, unless one has been delivered. An acknowledged alarm would not
+    /// be announced again, so it keeps them.
     func withhold(_ key: AlarmKey, _ step: inout Step) {
-        guard let alarm = step.index.alarm(key) else { return }
+        guard let alarm = step.index.alarm(key), step.index.mark(.acknowledged, of: key) == nil else { return }
         let waiting = step.index.pending.filter { $0.content.alarm == key }
         let unsent = waiting.reversed().prefix(while: \.content.saysActive)
         guard !unsent.isEmpty, unsent.count(where: { $0.content.primary == nil }) >= alarm.notifiers.count else {
