@@ -56,6 +56,28 @@ import Testing
         #expect(PlantHistory.run(scenario, seed: 10_100_222).faults == [])
     }
 
+    @Test func `an alarm that is acknowledged without a network still reaches the phone`() {
+        var scenario = PlantScenario("acknowledged-offline", boards: 2)
+        scenario.yard = .withSleeps
+        scenario.wait(5)
+        scenario.during(.board(0, .cableOut)) { $0.wait(51) }
+        scenario.wait(15)
+        scenario.add(.set(.named("inverter/hot"), 1))
+        scenario.wait(17)
+        scenario.during(.noNetwork) { scenario in
+            scenario.wait(24)
+            scenario.add(.order(.acknowledge, board: 1))
+            scenario.wait(7)
+        }
+        scenario.wait(131)
+        #expect(PlantHistory.run(scenario, seed: 10_200_111).faults == [])
+    }
+
+    /// The heater's power returns at the very moment of a handover.
+    @Test func `no heartbeat says ok while the peer of a faulty relay has not noticed it`() {
+        #expect(PlantHistory.run(PlantHistory.scenario(seed: 10_200_050), seed: 10_200_050).faults == [])
+    }
+
     @Test func `a dead polled relay is notified while its duty wanders`() {
         var scenario = PlantScenario("wandering-heater", boards: 2)
         scenario.example = .greenhouse

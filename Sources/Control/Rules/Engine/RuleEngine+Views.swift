@@ -156,9 +156,12 @@ extension RuleEngine {
             || index.toldFaults.contains { $0.content.notifier == notifier }
     }
 
-    /// `true` if another gateway of the site that is present has a fault.
+    /// `true` if another gateway of the site that is present has a fault. A relay that people were told does not answer
+    /// counts too, as it may have just gone to a peer that has not noticed it yet.
     package var hasFaultOfPeer: Bool {
-        rules.isSite && ledger.index.faults.contains { relays.presentPeers.contains($0.entry.author) }
+        guard rules.isSite else { return false }
+        return ledger.index.faults.contains { relays.presentPeers.contains($0.entry.author) }
+            || ledger.index.toldFaults.contains { $0.content.fault.failure?.kind == .unanswered }
     }
 
     // MARK: Relays
