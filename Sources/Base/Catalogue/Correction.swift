@@ -44,6 +44,8 @@ package struct Correction: Hashable, Sendable {
     /// In Unix milliseconds, and not empty.
     package internal(set) var times: Range<Int64>
     package var reason: String?
+    /// Set for an exchange that an edit of the configuration has caused. Its step is then known exactly.
+    package var edit: DialEdit?
     /// The name of the phone that has ordered it.
     package var author: String?
     /// When it was made or undone.
@@ -77,6 +79,7 @@ package struct Correction: Hashable, Sendable {
         let effect =
             switch action {
             case .leaveOut: "the readings \(period) are left out"
+            case .exchange where edit != nil: "the dial was changed in the time \(period), which is not consumption"
             case .exchange: "the meter was exchanged in the time \(period)"
             case .count: "the leap in the time \(period) counts as use"
             case .unit(let unit): "the readings \(period) are in \(unit)"
@@ -100,6 +103,10 @@ package struct Correction: Hashable, Sendable {
                 json.member(name, text)
             }
             json.member("undone", isUndone)
+            guard let edit else { return }
+            json.member("factor", number: edit.factor)
+            json.member("addend", number: edit.addend)
+            if let unit: String = edit.unit { json.member("addend_unit", unit) }
         }
         return String(decoding: json.bytes, as: UTF8.self)
     }
@@ -116,6 +123,9 @@ package struct Correction: Hashable, Sendable {
         reason = json["reason"]?.string
         author = json["by"]?.string
         isUndone = json["undone"] == .flag(true)
+        if let factor: Double = json["factor"]?.double, let addend: Double = json["addend"]?.double {
+            edit = DialEdit(factor: factor, addend: addend, unit: json["addend_unit"]?.string)
+        }
     }
 }
 

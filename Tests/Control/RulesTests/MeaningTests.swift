@@ -77,7 +77,7 @@ import Testing
         return catalogue
     }
 
-    @Test func `the exchange of a meter is no leak, but a leak beside it is one`() {
+    @Test func `an edit of a meter's offset is no leak, but a leak beside it is one`() {
         var rules = alarm(.increase, above: 100)
         var catalogue = counters()
         rules.reload { $0.adopt(catalogue) }
@@ -86,6 +86,7 @@ import Testing
         catalogue.corrections = [
             Correction(.exchange, of: rules.reading(0).series, in: now.rawValue..<now.rawValue + 1, at: now)
         ]
+        catalogue.corrections[0].edit = DialEdit(factor: 1, addend: 5000, unit: nil)
         rules.reload { $0.adopt(catalogue) }
         send([(5030, 5), (5040, 5), (5050, 5)], to: &rules)
         #expect(rules.log.isEmpty)
@@ -98,7 +99,7 @@ import Testing
         rest.interval = .seconds(5)
         var rules = LoneRules(derived: [rest])
         if isCounter { rules.reload { $0.adopt(counters()) } }
-        for (whole, part) in [(100.0, 10.0), (103, 11), (106, 10.5), (109, 4)] {
+        for (whole, part) in [(100.0, 10.0), (103, 11), (106, 10.5), (109, 6)] {
             rules.run(5, ["air": whole, "b": part])
         }
         let last = rules.stored.filter { $0.series.device == .derived }.suffix(3).map {
@@ -107,7 +108,18 @@ import Testing
         #expect(
             last
                 == (isCounter
-                    ? ["95.5 good", "98.5 good", "105.0 edgesMissed"] : ["92.0 good", "95.5 good", "105.0 good"]))
+                    ? ["95.5 good", "98.5 good", "103.0 edgesMissed"] : ["92.0 good", "95.5 good", "103.0 good"]))
+    }
+
+    @Test(
+        arguments: [([504, 2, 4], [506, 2, 4]), ([504, 499, 508], [504, 499, 503, 508])] as [([Double], [Double])])
+    func `a sum keeps the use of an input that is reset or returns`(values: [Double], stored: [Double]) {
+        var all = DerivedSeries(name: "all", function: .sum, inputs: ["air/t"])
+        all.interval = .seconds(5)
+        var rules = LoneRules(derived: [all])
+        rules.reload { $0.adopt(counters()) }
+        for value in [502] + values { rules.run(5, at: value) }
+        #expect(rules.derived == [502, 504] + stored)
     }
 
     private func retiring(_ device: String, for successor: String? = nil) -> Catalogue {

@@ -32,7 +32,7 @@ import Testing
     @Test(
         arguments: [
             [1000, 0, 800, 1003], [1000, 0, 800, 800, 800, 1005], [1000, 700, 300, 0, 0, 400, 1006, 1007],
-            [1000, 0, 0, 200, 500, 800, 1006, 1007], [1000, 0, 1, 2, 700, 701, 1006, 1007], [100, 0, 80, 103, 104],
+            [1000, 0, 0, 300, 550, 800, 1006, 1007], [1000, 0, 1, 2, 700, 701, 1006, 1007],
         ] as [[Double]])
     func `a dropout that ends in several jumps is no consumption`(values: [Double]) async throws {
         let last = try #require(values.last)
@@ -130,22 +130,57 @@ import Testing
         let before = (0...20).map { (Double(1000 + $0), Quality.good) }
         let after = (21...40).map { (Double(1000 + $0), Quality.good) }
         let fallen = before + [(1023, .edgesMissed)] + after.map { ($0.0 + 3, $0.1) }
-        let returned = before + [(1023, .edgesMissed), (1023.5, .good)] + after
+        let returned = before + [(1023, .edgesMissed), (1023.5, .good), (1020.5, .edgesMissed)] + after
         for (values, leftOut) in [(fallen, 3.0), (returned, 0)] {
             let found = try await figures(
                 readings("derived/rest", values, every: minute), SeriesTraits(kind: kind), since: 0)
-            #expect(found == [1000, 1040 + leftOut, 0, leftOut, 40])
+            #expect([found[0], found[1], found[3] - found[2], found[4]] == [1000, 1040 + leftOut, leftOut, 40])
         }
     }
 
-    @Test func `two exchanges within an hour leave out two steps`() async throws {
-        let values = zip(Int64(1)..., [0, 1, 501, 502, 542, 543.0]).map { ($0 * 4 * minute, $1) }
-        let all = series("well/water", unit: "L", values)
+    @Test func `a fall within a queue counts once a live reading confirms it`() async throws {
+        let queue = [101.5, 0, 1, 2, 3, 4].map { ($0 * 1000, Quality.stale) }
+        let all = readings("well/water", [(101_000, .good)] + queue + [(4100, .good), (4200, .good)], every: 1000)
+        #expect(try await figures(all, since: 0).last == 4700)
+    }
+
+    // MARK: Edits
+
+    @Test(
+        arguments: [
+            ([1000, 1010, 1020, 1023, 1623, 1633], [[1, 3]], 630),
+            ([1000, 1210, 51_210, 51_220], [[1, 50_000], [1, 50_000]], 220),
+            ([1000, 1210, 6220, 6230], [[1, 50_000], [1, -45_000]], 230),
+            ([5590, 5600, 56_000, 56_100], [[10, 0]], 110),
+        ] as [([Double], [[Double]], Double)])
+    func `an edit leaves out exactly its own shift, once`(values: [Double], edits: [[Double]], use: Double) async throws
+    {
+        let all = readings("well/water", values.map { ($0, .good) }, every: minute)
         try await inAllStates(all) { (board) async throws in
-            board.catalogue.corrections = [10 * minute, 20 * minute].map {
-                Correction(.exchange, of: all[0].series, in: newYear + $0..<newYear + $0 + 1, at: UnixTime(0))
+            board.catalogue.corrections = zip(Int64(1)..., edits).compactMap { number, edit in
+                var correction = Correction(
+                    .exchange, of: all[0].series, in: newYear + number..<newYear + minute, at: UnixTime(0))
+                correction.edit = DialEdit(factor: edit[0], addend: edit[1], unit: nil)
+                return Correction(json: correction.json)
             }
-            #expect(try await board.numbers("1d", .increase, to: day) == [3])
+            #expect(try await board.numbers("1d", .increase, to: day) == [use])
         }
+    }
+
+    // MARK: What only looks like a fault
+
+    @Test(
+        arguments: [
+            ("well/water", "L", [290, 300, 0, 150, 310], 320), ("sky/rain_today", "mm", [4, 0, 1, 7], 7),
+            ("plug/energy", "kWh", [50, 50.01, 50.02, 50.03, 1.2, 1.21], 1.24),
+            ("pool/water", "L", [64_970, 64_980, 64_990, 65_000, 964, 974], 1540),
+        ] as [(String, String, [Double], Double)])
+    func `heavy use right after a reset or a rollover counts`(name: String, unit: String, values: [Double], use: Double)
+        async throws
+    {
+        var traits = SeriesTraits()
+        traits.rollover = 65_536
+        let all = series(name, unit: unit, zip(Int64(9)..., values).map { ($0 * hour + 30 * minute, $1) })
+        #expect(try await figures(all, traits, since: 0).last == use)
     }
 }

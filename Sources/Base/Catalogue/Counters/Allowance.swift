@@ -25,8 +25,11 @@ struct Allowance {
 
     var ordinary: Double { Self.tolerance * usualRate * hours }
 
+    /// What any meter may count in an hour.
+    var smallUse: Double { (burstRate ?? 0) / 100 }
+
     /// The highest first reading after a reset. A meter with a higher one is another meter.
-    var afterReset: Double { max(ordinary, (burstRate ?? 0) / 100) }
+    var afterReset: Double { max(ordinary, smallUse) }
 
     /// A single step beyond it is counted, and named.
     var unusual: Double {

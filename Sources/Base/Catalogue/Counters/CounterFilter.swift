@@ -35,8 +35,9 @@ package struct CounterFilter: Sendable {
     private let burstRate: Double?
     /// Set if the name of the series says that it begins again each day.
     private let dailyZone: TimeZoneRules?
-    /// The hours of the corrections.
-    private var exchanges: [ClosedRange<Int64>]
+    private let unit: String?
+    /// The hours of the owner's corrections.
+    private let exchanges: [ClosedRange<Int64>]
     private let countedLeaps: [ClosedRange<Int64>]
 
     private var history: MeterHistory
@@ -50,10 +51,11 @@ package struct CounterFilter: Sendable {
     private var departures: [Departure] = []
     private var markCount = 0
     private var rowOfLastLeap = 0
-    /// The largest steps so far of each period, one for each of its exchanges.
-    private var exchangeSteps: [ClosedRange<Int64>: [(size: Double, section: Int)]] = [:]
-    /// `true` from a stale value that would have lowered the counter until the next live one.
-    private var skipsStaleValues: Bool = false
+    /// The largest step so far of each exchange.
+    private var exchangeSteps: [ClosedRange<Int64>: (size: Double, section: Int)] = [:]
+    private var edits: PendingEdits = PendingEdits()
+    /// From a stale value that would have lowered the counter until the next live one, the lowest value.
+    private var lowestSkipped: Double?
     /// The hour of the first value that has a window.
     private var entryHour: Int64?
     /// The first hour whose use the values from the first window on may have changed; `nil` if they rise evenly.
@@ -67,9 +69,11 @@ package struct CounterFilter: Sendable {
         rollover = meaning.rollover
         burstRate = Allowance.burstRate(in: meaning.unit)
         dailyZone = meaning.isDaily ? zone : nil
-        exchanges = corrections.filter { $0.action == .exchange }.map { Self.hours(of: $0.times) }
+        exchanges = corrections.filter { $0.action == .exchange && $0.edit == nil }.map { Self.hours(of: $0.times) }
         countedLeaps = corrections.filter { $0.action == .count }.map { Self.hours(of: $0.times) }
         history = MeterHistory(kind, burstRate: burstRate)
+        unit = meaning.unit
+        addEdits(among: corrections, origin: 0)
     }
 
     private static func hours(of times: Range<Int64>) -> ClosedRange<Int64> {
@@ -78,15 +82,30 @@ package struct CounterFilter: Sendable {
 
     // MARK: Input
 
-    /// - Parameter periods: In the milliseconds of ``Place``. They apply to the newest value, and to later ones.
-    package mutating func setExchanges(_ periods: [Range<Int64>]) { exchanges = periods.map(Self.hours) }
+    /// Adds the edits that it lacks. They apply to the newest value, and to later ones.
+    ///
+    /// - Parameter origin: The Unix time at which the times of ``Place`` begin.
+    package mutating func addEdits(among corrections: [Correction], origin: Int64) {
+        for correction in corrections {
+            guard var edit: DialEdit = correction.edit else { continue }
+            if edit.unit != nil { edit.addend = UnitConversion(from: edit.unit, to: unit)?(edit.addend) ?? edit.addend }
+            let times: Range<Int64> = correction.times.lowerBound - origin..<correction.times.upperBound - origin
+            edits.add(edit, id: correction.id, in: Self.hours(of: times))
+        }
+    }
 
     package mutating func add(_ level: Levels.Level, at place: Place) {
         guard level.value >= 0 || kind == .netCounter else { return }
         let previous: CounterMark? = candidate ?? accepted
         let isStale: Bool = level.origin == .stale && kind != .netCounter
-        skipsStaleValues = isStale && (skipsStaleValues || level.value < previous?.value ?? 0)
-        guard !skipsStaleValues else { return }
+        if isStale, lowestSkipped != nil || level.value < previous?.value ?? 0 {
+            return lowestSkipped = min(lowestSkipped ?? level.value, level.value)
+        }
+        // A live value confirms the fall, so the meter has counted up from the lowest one.
+        if let lowest: Double = lowestSkipped.take(), lowest <= level.value, level.value < previous?.value ?? 0 {
+            add(Levels.Level(value: lowest), at: place)
+            return add(Levels.Level(value: level.value, isGradual: true), at: place)
+        }
         if let mark = candidate, place.hour - mark.firstHour > Self.horizon { judgeCandidate() }
         if place.window != nil, entryHour == nil { entryHour = place.hour }
         history.add(level.value, hour: place.hour)
@@ -102,7 +121,8 @@ package struct CounterFilter: Sendable {
             if !mark.hasLasted, let accepted, !isSteady(mark, after: accepted) { noteRevision(from: mark.firstHour) }
             return
         }
-        judge(mark, next: next)
+        // The fall of an input says nothing about the value before it.
+        judge(mark, next: level.origin == .fallOfInput ? nil : next)
         candidate = next
     }
 
@@ -136,7 +156,14 @@ package struct CounterFilter: Sendable {
 
     private mutating func judge(_ mark: CounterMark, next: CounterMark?) {
         markCount += 1
-        guard let last = accepted else { return credit(0, to: mark) }
+        guard var last = accepted else { return credit(0, to: mark) }
+        if let dial: Double = edits.take(from: last, to: mark) {
+            ledger.credit(0, from: last.value, to: dial, in: mark.place.window)
+            noteRevision(from: mark.firstHour)
+            last.level.value = dial
+            accepted = last
+            departures = []
+        }
         guard !exchanges.isEmpty, !mark.level.isGradual,
             let period = exchanges.first(where: { $0.lowerBound <= mark.firstHour && $0.upperBound >= last.lastHour })
         else { return judge(mark, after: last, next: next) }
@@ -144,17 +171,13 @@ package struct CounterFilter: Sendable {
         let section = ledger.beginSection()
         judge(mark, after: last, next: next, isExchange: true)
         _ = ledger.beginSection()
-        guard accepted?.value == mark.value, mark.value != last.value else { return }
-        // The time is known only roughly, so the largest step of the period is the exchange.
-        var steps: [(size: Double, section: Int)] = exchangeSteps[period] ?? []
-        steps.append(((mark.value - last.value).magnitude, section))
-        steps.sort { $0.size > $1.size }
-        ledger.voidSections.insert(section)
-        if steps.count > exchanges.count(where: { $0 == period }) {
-            ledger.voidSections.remove(steps.removeLast().section)
+        let size = (mark.value - last.value).magnitude
+        guard accepted?.value == mark.value, size > exchangeSteps[period]?.size ?? 0 else { return }
+        // The owner knows the time only roughly, so the largest step of the period is the exchange.
+        if let smaller = exchangeSteps.updateValue((size, section), forKey: period) {
+            ledger.voidSections.remove(smaller.section)
         }
-        exchangeSteps[period] = steps
-        guard ledger.voidSections.contains(section) else { return }
+        ledger.voidSections.insert(section)
         lastRate = rate
         departures = []
     }
@@ -250,15 +273,10 @@ package struct CounterFilter: Sendable {
 
     private mutating func depart(by step: CounterStep, use: Double) {
         // The return of a net meter is use as well, unless it has leapt.
-        let isFall: Bool = kind == .resettingCounter && step.size < 0 || step.mark.level.origin == .fallOfInput
+        let isFall: Bool = kind == .resettingCounter && step.size < 0
         guard kind == .counter || isFall || step.size.magnitude > step.allowance.unusual else { return }
         departures.removeAll { !$0.isOpen(at: step.mark) }
-        let usualStep: Double =
-            switch kind {
-            case .counter: 2 * step.allowance.usualRate
-            case .resettingCounter: 2 * lastRate
-            default: 0
-            }
+        let usualStep: Double = 2 * (kind == .resettingCounter ? lastRate : step.allowance.usualRate)
         if departures.count == Self.departureLimit {
             // The oldest has the true total before a long run of misreadings.
             let merged: Departure = departures.remove(at: Self.departureLimit / 2)
@@ -266,7 +284,7 @@ package struct CounterFilter: Sendable {
         }
         departures.append(
             Departure(
-                origin: step.last, first: step.mark, lastRate: lastRate, usualStep: usualStep,
+                kind: kind, origin: step.last, first: step.mark, lastRate: lastRate, usualStep: usualStep,
                 section: ledger.beginSection(),
                 marksBefore: markCount, steadyRows: step.mark.row - rowOfLastLeap, ownUse: use, laterUse: -use))
     }
@@ -331,10 +349,8 @@ package struct CounterFilter: Sendable {
     private mutating func credit(_ amount: Double, from dial: Double? = nil, to mark: CounterMark) {
         ledger.credit(amount, from: dial ?? accepted?.value ?? mark.value, to: mark.value, in: mark.place.window)
         if !departures.isEmpty { departures[departures.count - 1].laterUse += amount }
-        if kind != .netCounter, let last: CounterMark = accepted {
-            for place in departures.indices {
-                departures[place].noteUse(amount, after: last, in: mark.hours(since: last))
-            }
+        if let last: CounterMark = accepted {
+            for place in departures.indices { departures[place].follow(from: last, to: mark, use: amount) }
         }
         accepted = mark
     }

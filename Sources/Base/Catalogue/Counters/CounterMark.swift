@@ -2,7 +2,7 @@ import Model
 
 /// One value of a counter, for as long as its readings repeat it.
 struct CounterMark: Sendable {
-    let level: Levels.Level
+    var level: Levels.Level
     let place: CounterFilter.Place
     /// Its position in the ``MeterHistory``.
     let row: Int

@@ -38,6 +38,7 @@ struct CounterStep {
     var isAtReset: Bool { resetTime?.isDue(from: last.lastHour, to: mark.firstHour, margin: 0) ?? false }
 
     var verdict: Verdict {
+        if mark.level.origin == .fallOfInput, !isAtReset, kind != .resettingCounter || size > 0 { return .leap }
         if let next, isMisreading(before: next) {
             return .ignored(mark.value == 0 || size.magnitude > allowance.ordinary ? .misreading : nil)
         }
@@ -53,7 +54,6 @@ struct CounterStep {
                 || resetTime.isDue(from: last.lastHour, to: mark.place.time / 3_600_000, margin: 1)
             return .restarted(isExpected ? nil : .reset)
         }
-        if mark.level.origin == .fallOfInput { return .leap }
         if hasMissedItsFall { return .counted(size, .missing) }
         return size >= 0 || kind == .netCounter ? verdictOnUse : verdictOnFall
     }
@@ -82,21 +82,29 @@ struct CounterStep {
 
     // MARK: Falls
 
-    /// `false` if the meter would have had to count far more than usual to reach its limit.
+    /// `false` if a reset explains the step, and the meter would have had to count far more than usual to roll over.
     private func isRollover(at limit: Double) -> Bool {
-        let reach: Double = max(allowance.unusual, Allowance.tolerance * lastRate * allowance.hours)
-        return -size > limit / 2 && (allowance.usualRate == 0 || limit + size <= reach)
+        let usual: Double = max(allowance.unusual, Allowance.tolerance * max(nextRise, lastRate * allowance.hours))
+        let isReset: Bool =
+            limit + size > usual && mark.value <= max(allowance.ordinary, Allowance.tolerance * nextRise)
+        return -size > limit / 2 && (allowance.usualRate == 0 || !isReset)
+    }
+
+    private var nextRise: Double { next.map { $0.value - mark.value } ?? 0 }
+
+    /// The highest value to which the meter can have counted since a reset.
+    private var reachFromZero: Double {
+        // Two readings in successive hours are seldom an hour apart.
+        let isClose: Bool = allowance.hasHistory && allowance.hours == 1
+        let byTime: Double = isClose ? max(allowance.usualRate, allowance.smallUse) : allowance.afterReset
+        return max(byTime, Allowance.tolerance * max(min(nextRise, allowance.unusual), lastRate))
     }
 
     private var verdictOnFall: Verdict {
         let isNearZero = mark.value < -size
         let jitter = min(max(lastRate, allowance.usualRate / 10), allowance.usualRate)
         if !isNearZero, -size < jitter { return .ignored(nil) }
-        let following = next.map { min($0.value - mark.value, allowance.unusual) } ?? 0
-        // Two readings in successive hours are seldom an hour apart.
-        let byTime: Double = allowance.hasHistory && allowance.hours == 1 ? allowance.usualRate : allowance.afterReset
-        let reach = max(byTime, Allowance.tolerance * max(following, lastRate))
-        guard isNearZero, mark.value <= reach else { return .leap }
+        guard isNearZero, mark.value <= reachFromZero else { return .leap }
         let top = Self.usualRollovers.first { $0 > last.value && $0 - last.value <= min($0 / 100, allowance.ordinary) }
         guard let top, rollover == nil else { return .counted(mark.value, .reset) }
         return .counted(top + size, nil)

@@ -7,10 +7,11 @@ struct Departure: Sendable {
     /// In hours with readings. A longer dip of a resetting counter is a reset.
     private static let longestDipBetweenResets: Int = 4
 
+    let kind: SeriesKind
     let origin: CounterMark
     let first: CounterMark
     let lastRate: Double
-    /// A larger rise within an hour may be a jump on the way back.
+    /// A smaller change within an hour is no jump.
     let usualStep: Double
     /// In the ``UseLedger``. It has this step alone.
     let section: Int
@@ -20,8 +21,10 @@ struct Departure: Sendable {
     /// The use of the step itself, and that until the next departure.
     let ownUse: Double
     var laterUse = 0.0
-    /// The part of all later use that came in jumps.
+    /// The part of the later use of a resetting counter that came in jumps.
     private(set) var jumps: Double = 0
+    /// `true` if a rise within the dip was too large to be use.
+    private(set) var hasLeapt: Bool = false
 
     /// Hours without readings do not count, as a misreading cannot end in them.
     func isOpen(at mark: CounterMark) -> Bool { mark.row - first.row <= MeterHistory.length }
@@ -29,12 +32,13 @@ struct Departure: Sendable {
 
     /// Returns `true` if a step may lead back although it is as small as usual.
     func mayEnd(from last: CounterMark, to mark: CounterMark) -> Bool {
-        guard first.level.origin == .fallOfInput else { return isDip(at: last) && mark.value >= origin.value }
-        return (mark.value - last.value) / (origin.value - first.value) >= 0.5
+        kind == .resettingCounter && isDip(at: last) && mark.value >= origin.value
     }
 
-    mutating func noteUse(_ amount: Double, after last: CounterMark, in hours: Double) {
-        if isDip(at: last), isJump(amount, after: last, in: hours) { jumps += amount }
+    mutating func follow(from last: CounterMark, to mark: CounterMark, use: Double) {
+        guard isDip(at: last), mark.value > last.value else { return }
+        if use == 0 { hasLeapt = true }
+        if kind == .resettingCounter, isJump(use, after: last, in: mark.hours(since: last)) { jumps += use }
     }
 
     private func isJump(_ size: Double, after last: CounterMark, in hours: Double) -> Bool {
@@ -53,7 +57,9 @@ struct Departure: Sendable {
         let rows: Int = step.mark.row - first.row
         // A meter that has stood still, or has been down for less than a day, needs no further proof.
         let isBriefOrStuck: Bool = rows < 24 || use < allowance.ordinary / 100
-        let isDip: Bool = step.kind != .netCounter && isDip(at: step.last) && isBriefOrStuck
+        // A reset and a burst look alike, unless a rise is beyond any use.
+        let isJumping: Bool = kind == .resettingCounter || hasLeapt || step.size > step.allowance.impossible
+        let isDip: Bool = kind != .netCounter && isDip(at: step.last) && isBriefOrStuck && isJumping
         // A true value between two dropouts, or before a reset, looks like a spike.
         if case .ignored = step.verdict, !isDip, step.kind != .resettingCounter { return false }
         guard marks > Self.briefExcursion else {
@@ -89,7 +95,8 @@ struct Departure: Sendable {
         guard step.kind == .resettingCounter else {
             return !CounterStep.isRegained(origin.value, from: step.last, to: step.mark, step.allowance)
         }
-        return step.mark.row - first.row <= Self.longestDipBetweenResets
+        // A total that is far higher at once has begun again, as in a downpour after a reboot.
+        return step.mark.row - first.row <= Self.longestDipBetweenResets && advance <= origin.value / 2
             && (jumps > 0 || isJump(step.size, after: step.last, in: step.allowance.hours))
     }
 }

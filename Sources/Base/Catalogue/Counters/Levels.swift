@@ -10,7 +10,7 @@ package struct Levels: Sendable {
         case live
         /// It may be older than the values before it.
         case stale
-        /// An input of a derived series has fallen, so the step to this value is not consumption.
+        /// An input of a derived series has fallen or returned, so the step to this value is not consumption.
         case fallOfInput
 
         package init(of quality: Quality, from device: DeviceID) {

@@ -355,6 +355,7 @@ struct AlarmEvidence: Sendable {
         if hasValueEnded { refill.window.add(nil, at: last) }
         refill.skipDowntime(before: step.now)
         window = refill.window
+        followCorrections(step)
         if !hasReading {
             stored = .inRing(hasKnownAge: true)
             valueAt = last

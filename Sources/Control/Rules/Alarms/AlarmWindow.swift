@@ -5,8 +5,9 @@ import Model
 struct AlarmWindow: Sendable {
     private let rule: AlarmRule
     private let meaning: SeriesMeaning
-    /// In milliseconds since the boot.
-    private var exchanges: [Range<Int64>] = []
+    private var corrections: [Correction] = []
+    /// In Unix milliseconds.
+    private var bootTime: Int64 = 0
     private var counted: Window = Window()
     /// It begins with the first reading.
     private var timed: TimedWindow?
@@ -19,13 +20,12 @@ struct AlarmWindow: Sendable {
         followCorrections(of: source, step)
     }
 
-    /// The exchange of a meter is no increase.
+    /// An edit of a meter's `scale` or `offset` is no increase.
     mutating func followCorrections(of source: SiteSeries, _ step: Step) {
         guard rule.aggregate == .increase else { return }
-        let bootTime: Int64 = step.stamp.wall.rawValue - step.stamp.sinceBoot.nanoseconds / 1_000_000
-        exchanges = step.rules.catalogue.corrections(of: source.series, on: source.board)
-            .filter { $0.action == .exchange }.map { $0.times.lowerBound - bootTime..<$0.times.upperBound - bootTime }
-        timed?.setExchanges(exchanges)
+        bootTime = step.stamp.wall.rawValue - step.stamp.sinceBoot.nanoseconds / 1_000_000
+        corrections = step.rules.catalogue.corrections(of: source.series, on: source.board)
+        timed?.addEdits(among: corrections, bootTime: bootTime)
     }
 
     /// - Parameter number: `nil` for a reading without a usable value.
@@ -33,7 +33,7 @@ struct AlarmWindow: Sendable {
         if rule.aggregate.followsTime {
             if timed == nil {
                 timed = TimedWindow(rule, meaning: meaning, at: time)
-                timed?.setExchanges(exchanges)
+                timed?.addEdits(among: corrections, bootTime: bootTime)
             }
             timed?.add(number, at: time)
         } else if let number, let length: Duration = rule.window {

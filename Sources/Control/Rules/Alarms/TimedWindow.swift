@@ -78,8 +78,10 @@ struct TimedWindow: Sendable {
         since = end - watchedTime
     }
 
-    /// - Parameter periods: In milliseconds since the boot.
-    mutating func setExchanges(_ periods: [Range<Int64>]) { counter?.setExchanges(periods) }
+    /// - Parameter bootTime: In Unix milliseconds.
+    mutating func addEdits(among corrections: [Correction], bootTime: Int64) {
+        counter?.addEdits(among: corrections, origin: bootTime)
+    }
 
     /// The source has shown that the last value still holds.
     mutating func confirm(at time: Duration) {

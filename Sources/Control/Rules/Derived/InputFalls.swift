@@ -9,6 +9,30 @@ struct InputFalls: Sendable {
         var unit: String?
         /// A smaller fall is jitter.
         var lastRise: Double = 0
+        /// The total before a fall, until the next change shows whether that was a misreading.
+        var peak: Double?
+
+        /// Returns `nil` for an incompatible unit.
+        func converted(to unit: String?) -> Input? {
+            UnitConversion(from: self.unit, to: unit).map { conversion in
+                Input(
+                    value: conversion(value), unit: unit, lastRise: conversion(lastRise),
+                    peak: peak.map { conversion($0) })
+            }
+        }
+
+        /// Returns the value that its use alone would have led to.
+        mutating func advance(to next: Double, isCounter: () -> Bool) -> Double {
+            let last: Double = exchange(&value, with: next)
+            guard next != last else { return next }
+            if let peak: Double = peak.take(), next >= peak { return last + next - peak }
+            if next > last { lastRise = next - last }
+            guard last - next > lastRise, isCounter() else { return next }
+            // After a reset, the new value is use.
+            let use: Double = next < last / 2 && next <= 4 * lastRise ? max(next, 0) : 0
+            peak = last + use
+            return last + use
+        }
     }
 
     private var inputs: [String: Input] = [:]
@@ -21,26 +45,20 @@ struct InputFalls: Sendable {
 
     mutating func keep(only names: [String]) { inputs = inputs.filter { names.contains($0.key) } }
 
-    /// Returns the numbers with the earlier value of each counter that has fallen; `nil` if none has.
+    /// Returns the numbers as they would be if each counter had moved only by its use; `nil` if all have.
     ///
     /// - Parameter present: A number for each of the names.
     mutating func numbersBeforeFalls(in present: [Observation], named names: [String], isCounter: (String) -> Bool)
         -> [Double]?
     {
-        var numbers: [Double] = present.compactMap(\.number)
-        var hasFallen: Bool = false
+        let shown: [Double] = present.compactMap(\.number)
+        var numbers: [Double] = shown
         for (place, name) in names.enumerated() {
-            var next: Input = Input(value: numbers[place], unit: present[place].series.unit)
-            if let last: Input = inputs[name], let conversion = UnitConversion(from: last.unit, to: next.unit) {
-                let step: Double = next.value - conversion(last.value)
-                next.lastRise = step > 0 ? step : last.lastRise
-                if -step > last.lastRise, isCounter(name) {
-                    numbers[place] = conversion(last.value)
-                    hasFallen = true
-                }
-            }
-            inputs[name] = next
+            let unit: String? = present[place].series.unit
+            var input: Input = inputs[name]?.converted(to: unit) ?? Input(value: shown[place], unit: unit)
+            numbers[place] = input.advance(to: shown[place]) { isCounter(name) }
+            inputs[name] = input
         }
-        return hasFallen ? numbers : nil
+        return numbers == shown ? nil : numbers
     }
 }

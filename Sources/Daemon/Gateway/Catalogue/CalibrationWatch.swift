@@ -17,19 +17,19 @@ import TOMLConfiguration
 struct CalibrationWatch {
     private static let space: KeySpace = KeySpace("catalogue")
     private static let key: String = "calibrations"
-    private static let reasonPrefix: String = "its calibration was edited to "
     private static let minute: Int64 = 60_000
 
     private let task: CatalogueTask
     private var context: GatewayContext { task.context }
-    /// By the series without its unit.
-    private var calibrations: [Series: String] = [:]
+    /// From the raw value to the stored one, by the series without its unit.
+    private var calibrations: [Series: DialEdit] = [:]
 
     init(_ task: CatalogueTask) {
         self.task = task
         for entry in task.store.get(Self.key, in: Self.space).flatMap({ JSONValue($0) })?.elements ?? [] {
             guard let device: DeviceID = DeviceID(validating: entry.text("device")) else { continue }
-            calibrations[Series(device: device, metric: entry.text("metric"))] = entry.text("calibration")
+            calibrations[Series(device: device, metric: entry.text("metric"))] = DialEdit(
+                factor: entry["scale"]?.double ?? 1, addend: entry["offset"]?.double ?? 0, unit: entry["unit"]?.string)
         }
     }
 
@@ -40,7 +40,7 @@ struct CalibrationWatch {
         var seen: Set<Series> = []
         var revision: Int = -1
         while await changes.next() {
-            let before: [Series: String] = calibrations
+            let before: [Series: DialEdit] = calibrations
             await recordEdits()
             // A declaration may make a known series a counter.
             if exchange(&revision, with: context.sharedCatalogue.revision) != revision { seen = [] }
@@ -51,10 +51,10 @@ struct CalibrationWatch {
 
     private mutating func recordEdits() async {
         for (series, earlier) in calibrations {
-            let present: String? = calibration(of: series)
+            let present: DialEdit? = calibration(of: series)
             guard present != earlier else { continue }
             calibrations[series] = present
-            if let present { await recordExchange(of: series, to: present) }
+            if let present { await recordExchange(of: series, from: earlier, to: present) }
         }
     }
 
@@ -74,25 +74,27 @@ struct CalibrationWatch {
     }
 
     /// Returns `nil` if no `[[device]]` reads the series.
-    private func calibration(of series: Series) -> String? {
+    private func calibration(of series: Series) -> DialEdit? {
         let elements: [DeviceConfiguration] = context.configuration.elements(of: series.device, in: context.directory)
         guard !elements.isEmpty else { return nil }
         let rule: ValueRule? = elements.lazy.compactMap { $0.rules.rule(forStored: series.metric) }.first
         let metric: String = rule?.rename == nil ? series.metric : rule?.pattern.pattern ?? ""
         let ofRegister: Double? = elements.lazy.compactMap { ($0.source as? ModbusSettings)?.scale(of: metric) }.first
-        let scale: Double = (rule?.scale ?? 1) * (ofRegister ?? 1)
-        let numbers: [String] = [scale, rule?.offset ?? 0].map {
-            String(decoding: Value.number($0).plainText, as: UTF8.self)
-        }
-        return "scale \(numbers[0]) and offset \(numbers[1])"
+        return DialEdit(factor: (rule?.scale ?? 1) * (ofRegister ?? 1), addend: rule?.offset ?? 0, unit: rule?.unit)
     }
 
-    private func recordExchange(of series: Series, to calibration: String) async {
-        let reason: String = Self.reasonPrefix + calibration
+    private func recordExchange(of series: Series, from old: DialEdit, to new: DialEdit) async {
+        let factor: Double = new.factor / old.factor
+        let edit: DialEdit = DialEdit(factor: factor, addend: new.addend - factor * old.addend, unit: new.unit)
+        guard factor != 1 || edit.addend != 0, factor.isFinite, edit.addend.isFinite else { return }
         let own: LogOwners.Owner = LogOwners.Owner(node: context.node, name: context.name)
         let board: String? = context.board(of: series.device, storedBy: own)
+        let numbers: [String] = [new.factor, new.addend].map {
+            String(decoding: Value.number($0).plainText, as: UTF8.self)
+        }
+        let reason: String = "an edit to scale \(numbers[0]) and offset \(numbers[1])"
         let last: Correction? = context.catalogue.corrections.last {
-            $0.series == series && $0.board == board && $0.reason?.hasPrefix(Self.reasonPrefix) == true
+            $0.series == series && $0.board == board && $0.edit != nil
         }
         // A peer has recorded the same edit of the site file.
         guard last?.reason != reason else { return }
@@ -102,6 +104,7 @@ struct CalibrationWatch {
         let end: Int64 = start + 2 * Self.minute + Int64(reason.stableHash % 1000)
         var exchange: Correction = Correction(.exchange, of: series, on: board, in: start..<end, at: now)
         exchange.reason = reason
+        exchange.edit = edit
         do { try await task.save(exchange, by: nil) } catch {
             context.logger.warning("the edit of \(series) may count as consumption: \(error.message)")
         }
@@ -114,7 +117,9 @@ struct CalibrationWatch {
                 json.object { json in
                     json.member("device", series.device.rawValue)
                     json.member("metric", series.metric)
-                    json.member("calibration", calibration)
+                    json.member("scale", number: calibration.factor)
+                    json.member("offset", number: calibration.addend)
+                    if let unit: String = calibration.unit { json.member("unit", unit) }
                 }
             }
         }

@@ -1,5 +1,6 @@
 import Catalogue
 import ControlAPI
+import GatewayCore
 import Logging
 import Model
 import Rules
@@ -22,6 +23,7 @@ extension CatalogueTask {
             }
             return
         }
+        let shift: DialEdit? = await shift(by: correction)
         for rule in context.configuration.monitoring.derived
         where [.sum, .difference].contains(rule.function) && rule.inputs.contains(correction.series.description) {
             var other: Correction = Correction(
@@ -29,8 +31,25 @@ extension CatalogueTask {
                 at: correction.changedAt)
             other.reason = reason
             other.author = correction.author
+            other.edit = shift
+            if rule.function == .difference, rule.inputs.first != correction.series.description {
+                other.edit?.addend.negate()
+            }
             try await store(other, by: author)
         }
+    }
+
+    /// Returns how far an edit moves the meter's newest value, and with it a sum; `nil` for another correction.
+    private func shift(by correction: Correction) async -> DialEdit? {
+        guard let edit: DialEdit = correction.edit else { return nil }
+        let name: Series = correction.series
+        let newest: Reading? = await context.core.read { core in
+            (core.latest.allEntries + core.copiedLatest.allEntries).map(\.stored.reading)
+                .filter { $0.series.device == name.device && $0.series.metric == name.metric }
+                .max { $0.stamp.wall < $1.stamp.wall }
+        }
+        let dial: Double = newest?.value.asNumber ?? 0
+        return DialEdit(factor: 1, addend: edit(dial) - dial, unit: edit.unit ?? newest?.series.unit)
     }
 
     private func store(_ correction: Correction, by author: String?) async throws(ControlError) {

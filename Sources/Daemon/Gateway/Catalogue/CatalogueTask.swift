@@ -34,7 +34,12 @@ struct CatalogueTask: Sendable {
         if let saved = savedDeclarations { shared.change { $0.declarations = saved } }
         let brokers = store.text(for: "shared-brokers", in: Self.space) ?? ""
         shared.sharedBrokers = Set(brokers.split(separator: "\n").map(String.init))
+        let edits: [Correction] = savedEdits.split(separator: "\n").compactMap { Correction(json: String($0)) }
+        shared.change { $0.corrections = edits }
     }
+
+    /// A copy of the edits of dials, a line for each. Alarms fill their windows before the bucket can be read.
+    private var savedEdits: String { store.text(for: "dial-edits", in: Self.space) ?? "" }
 
     func run() async throws {
         try await withThrowingTaskGroup(of: Void.self) { group in
@@ -92,6 +97,8 @@ struct CatalogueTask: Sendable {
             $0.retirements = Retirements(Dictionary(all) { $1 })
             $0.corrections = corrections.sorted { $0.changedAt < $1.changedAt }
         }
+        let edits: String = context.catalogue.corrections.filter { $0.edit != nil }.map(\.json).joined(separator: "\n")
+        if edits != savedEdits { store.apply([.put(Self.space, key: "dial-edits", value: Array(edits.utf8))]) }
     }
 
     // MARK: Declarations
