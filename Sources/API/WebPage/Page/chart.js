@@ -117,8 +117,8 @@ function arithmetic({ account, total, unit }) {
   if (account.added) lines.push(["+ Added for resets and falls", account.added]);
   if (account.left_out) lines.push(["− Left out", account.left_out]);
   lines.push(["= Total", total]);
-  return element("table.arithmetic", { "aria-label": "How the total follows from the meter" }, element("tbody", {}, lines.map(([label, value]) =>
-    element("tr", {}, element("th", { scope: "row" }, label), element("td", {}, value.toLocaleString(undefined, { maximumFractionDigits: 3 }) + unitSuffix(unit))))));
+  return element("div.arithmetic", { role: "group", "aria-label": "How the total follows from the meter" }, lines.map(([label, value]) =>
+    element("div", {}, element("span", {}, label), element("span", {}, value.toLocaleString(undefined, { maximumFractionDigits: 3 }) + unitSuffix(unit)))));
 }
 
 /** @param {Trace} trace */
