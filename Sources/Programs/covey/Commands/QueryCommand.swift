@@ -128,6 +128,21 @@ struct QueryCommand: ParsableCommand {
                 source, WindowPrinter(windows, format, to: output, sheet: sheet, terminal: .current, now: now), now)
         } else {
             try query.run(source, ReadingPrinter(format, to: output, sheet: sheet, terminal: .current, now: now), now)
+            if file == nil { printCorrections(within: request) }
+        }
+    }
+
+    /// Names the corrections that call some of the requested readings wrong. An earlier version has none.
+    private func printCorrections(within request: QueryRequest) {
+        let all: [CorrectionDocument] = (try? daemon.client.document("/v1/corrections")) ?? []
+        for correction in all where ["leave-out", "unit"].contains(correction.action) {
+            let series: Series = Series(device: DeviceID(correction.device), metric: correction.metric)
+            guard request.globs.isEmpty || request.globs.contains(where: { $0.matches(series) }),
+                correction.until > request.since ?? correction.since,
+                correction.since < request.until ?? correction.until
+            else { continue }
+            let text: String = "\(series): by correction \(correction.id), \(correction.text)"
+            printMessage(printable(text + "; they are listed here as they were stored"))
         }
     }
 

@@ -1,4 +1,3 @@
-import Catalogue
 import ControlAPI
 import Environment
 import GatewayCore
@@ -7,7 +6,6 @@ import History
 import Model
 import Posix
 import RingLog
-import Settings
 import Threads
 
 /// The answer of a query for readings in pages, so that neither side has all of it in memory.
@@ -16,8 +14,6 @@ actor QueryPages {
     private let readings: QueryReadings
     private let deadline: MonotonicInstant
     private var state = State.paused
-    /// The corrections that say of some readings that they are wrong, until the answer has had one of those.
-    private var corrections: [Correction]
 
     private enum State {
         case working, paused, evicted
@@ -31,7 +27,6 @@ actor QueryPages {
     init(_ readings: QueryReadings, history: HistoryStore) {
         self.readings = readings
         self.history = history
-        corrections = history.context.catalogue.corrections.filter { ![.exchange, .count].contains($0.action) }
         deadline = history.clock.now.advanced(by: QueryMemory.longestWait)
     }
 
@@ -70,7 +65,6 @@ actor QueryPages {
         guard let page = try await readings.next() else { return nil }
         let (clock, owners) = await history.context.clockAndOwners
         var bytes: [UInt8] = []
-        var notes: [String] = page.notes
         let site = history.context.names.name
         for entry in page.readings {
             let stored = entry.reading.stored
@@ -79,23 +73,8 @@ actor QueryPages {
                 site != nil && history.context.names.isCommon(stored.reading.series.device, storedBy: owner.name)
             bytes += stored.line(owner: owner, site: isOfSite ? site : nil, clock: entry.clock?.table ?? clock)
             bytes.append(UInt8(ascii: "\n"))
-            guard !corrections.isEmpty else { continue }
-            let time: UnixTime = (entry.clock?.table ?? clock).time(of: stored.reading.stamp).time
-            notes += takeNotes(on: stored.reading.series, at: time, on: isOfSite ? nil : owner.name)
         }
-        return chunk(bytes, notes: notes)
-    }
-
-    private func takeNotes(on series: Series, at time: UnixTime, on board: String?) -> [String] {
-        func applies(_ correction: Correction) -> Bool {
-            correction.times.contains(time.rawValue) && correction.isInForce(on: board)
-                && correction.series.device == series.device && correction.series.metric == series.metric
-        }
-        let found: [Correction] = corrections.filter(applies)
-        if !found.isEmpty { corrections.removeAll(where: applies) }
-        return found.map {
-            "\($0.series): by correction \($0.id), \($0.text(in: ZoneFiles.local)); they are listed here as they were stored"
-        }
+        return chunk(bytes, notes: page.notes)
     }
 }
 
