@@ -191,7 +191,7 @@ def begins_the_report_with_the_totals():
     browser.go("report?month=2026-03")
     see("Meters", ".report section")
     for device, unit in UNITS.items():
-        shown = re.search(rf" {device}\D+([\d,.]+) {unit}", browser.text(".report section"))
+        shown = re.search(rf" {device}\D+(?:[\d,.]+ )*([\d,.]+) {unit}", browser.text(".report section"))
         assert float(shown[1].replace(",", "")) == true_use(device, local(3, 1), local(4, 1)), shown
 
 

@@ -72,8 +72,8 @@ assert "2026-03-28,2,4,10,360,0" in report("probe", "--format", "csv")
 board.store("shed", [("contact", None, True, at(28)), ("emdata:0.total_act", "Wh", 5, at(28))])
 door, energy = board.get("/v1/report?glob=shed")["tables"][1:]
 assert (door["title"], energy["title"]) == ("shed: contact", "shed: emdata:0.total_act"), (door, energy)
-assert door["columns"] == ["Day", "True (min)", "Became true", "No data (min)"], door
-assert "shed: contact\nDay,True (min),Became true,No data (min)\n" in report("shed", "--format", "csv")
+assert door["columns"] == ["Day", "True (min)", "Became true", "No data (min)", "Open (min)"], door
+assert "shed: contact\nDay,True (min),Became true,No data (min),Open (min)\n" in report("shed", "--format", "csv")
 for text in report("shed"), report("shed", "--format", "csv", "--locale", "en"):
     assert "Times closed" in text and "Became true" not in text and "emdata" not in text, text
 print("passed")
