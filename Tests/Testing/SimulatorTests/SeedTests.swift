@@ -54,4 +54,15 @@ struct SeedTests {
         options.only = FaultSet([.sharedBroker, .routeChange, .announcement])
         expectPass(seed, options)
     }
+
+    @Test func `a deadband respects a peer's message in the first batch of a device`() {
+        var options = RunOptions()
+        options.gateways = 3
+        options.seconds = 24
+        options.only = FaultSet([
+            .gracefulStop, .slowDisk, .datagramLoss, .datagramDuplication, .slowNetwork, .reload, .mixedVersions,
+            .shortSession, .sharedBroker, .forgottenConnection,
+        ])
+        expectPass(25, options)
+    }
 }

@@ -27,6 +27,11 @@ struct DeadbandDevices {
         return devices[id, default: DeviceState(id: id, createdAt: now)].process([input], now: now).readings.isEmpty
     }
 
+    /// Makes the devices of a batch before they get its messages, as the daemon does.
+    mutating func add(_ ids: [DeviceID], now: MonotonicInstant) {
+        for id in ids where devices[id] == nil { devices[id] = DeviceState(id: id, createdAt: now) }
+    }
+
     mutating func leaveToPeer(_ message: SiteMessage, for id: DeviceID) {
         devices[id]?.leaveToPeer(topic: message.topic, at: Self.uptime(message.publishedAt))
     }

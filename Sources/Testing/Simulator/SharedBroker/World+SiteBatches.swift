@@ -96,6 +96,7 @@ extension World {
             "gateway \(gateway.index) admits \(zip(claims, decisions).map { "#\($0.payload.message) \($1)\($0.isQueued ? " queued" : "")" })"
         )
         let own = zip(claims, decisions).filter { $1 == .process }.map(\.0.payload)
+        link.deadbands.add(own.map(\.device), now: now(gateway))
         for (claim, decision) in zip(claims, decisions) where decision != .process && !has(.privateDeadband) {
             link.deadbands.leaveToPeer(site.messages[claim.payload.message], for: claim.payload.device)
         }

@@ -17,6 +17,13 @@ struct BatchWork: Sendable {
         var places: [Int] = []
     }
 
+    /// A message of the batch that another gateway stores.
+    struct PeerMessage: Sendable {
+        let device: DeviceID
+        let topic: String
+        let uptime: Microseconds
+    }
+
     /// In the order of the devices' first messages, so that equal input gives equal logs.
     private(set) var shares: [Share] = []
     private var indexes: [DeviceID: Int] = [:]
@@ -25,6 +32,8 @@ struct BatchWork: Sendable {
     /// The stamp of each message, on each route that this gateway processes.
     var stamps: [[StampMark]]
     var counts: [(device: DeviceID, counts: StreamCounts)] = []
+    /// Only devices that may drop values have entries here.
+    var peerMessages: [PeerMessage] = []
 
     init(messages: Int) {
         readings = Array(repeating: [], count: messages)

@@ -299,8 +299,9 @@ actor BrokerFeed {
             } else if reader.isShared {
                 devicesOnPeers.formUnion(claim.deaths + [claim.device].compactMap(\.self))
                 guard let device: DeviceID = claim.device, claim.route.device.rules.mayDropValues else { continue }
-                await directory[device]?.device.leaveToPeer(
-                    topic: claim.inbound.message.topic, at: claim.time.stamp.uptime)
+                work.peerMessages.append(
+                    BatchWork.PeerMessage(
+                        device: device, topic: claim.inbound.message.topic, uptime: claim.time.stamp.uptime))
             }
         }
         guard !others.isEmpty else { return share }
@@ -354,12 +355,18 @@ actor BrokerFeed {
 
     /// Calls the actor of each device once, however many messages it has in the batch.
     private func decode(_ work: inout BatchWork) async {
-        for share in work.shares {
-            let now = clock.now
-            let (entry, isNew) = directory.findOrMake(share.device, share.configured, now: now)
+        let devices: [Device] = work.shares.map { share in
+            let (entry, isNew) = directory.findOrMake(share.device, share.configured, now: clock.now)
             if isNew { discovered(Discovery.Find(device: share.device, pattern: share.configured.id)) }
-            let outcome = await entry.device.process(share.messages, now: now) { [gateway, device = share.device] in
-                await gateway.read { $0.newestReadings(of: device, includingCopies: true) }
+            return entry.device
+        }
+        // A device that this batch has made needs them too, as one may lie between two of its own messages.
+        for message in work.peerMessages {
+            await directory[message.device]?.device.leaveToPeer(topic: message.topic, at: message.uptime)
+        }
+        for (share, device) in zip(work.shares, devices) {
+            let outcome = await device.process(share.messages, now: clock.now) { [gateway] in
+                await gateway.read { $0.newestReadings(of: device.id, includingCopies: true) }
             }
             work.complete(share, outcome)
             log.device(share.device, outcome)
