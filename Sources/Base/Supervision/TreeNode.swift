@@ -18,6 +18,8 @@ package struct TreeNode: Hashable, Sendable {
     package var lastFailure: String?
     /// Time at which it entered this state.
     package var since: MonotonicInstant
+    /// See ``ChildStatus/hasRelapsed``.
+    package var hasRelapsed: Bool = false
     package var children: [TreeNode]
 
     package init(
@@ -41,6 +43,7 @@ package struct TreeNode: Hashable, Sendable {
         self.init(
             id: status.id, kind: status.kind, state: status.state, restarts: status.restarts, stuck: status.stuck,
             abandoned: status.abandoned, lastFailure: status.lastFailure, since: status.since)
+        hasRelapsed = status.hasRelapsed
     }
 
     /// The child with this name.

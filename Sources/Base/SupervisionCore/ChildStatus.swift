@@ -32,6 +32,8 @@ package struct ChildStatus: Hashable, Sendable {
     package let abandonedAlive: Int
     /// Reason of the last failure or quarantine.
     package let lastFailure: String?
+    /// It is `true` while the child waits after a failure that has followed its quarantine.
+    package let hasRelapsed: Bool
     /// The run that is under way, if any.
     package let instance: InstanceID?
 }

@@ -54,6 +54,8 @@ struct Slot: Hashable, Sendable {
     var attempts = 0
     /// Failures in a row, for the back-off.
     var failures = 0
+    /// It is `true` from the end of a quarantine until a run has been stable.
+    var isOnProbation: Bool = false
     /// The child's own restarts, used if only this child is quarantined.
     var window: RestartWindow
     var stuck = 0

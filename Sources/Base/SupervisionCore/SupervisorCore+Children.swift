@@ -57,6 +57,7 @@ extension SupervisorCore {
     mutating func releaseFromQuarantine(_ index: Int, now: MonotonicInstant) {
         slots[index].window.clear()
         slots[index].failures = 0
+        slots[index].isOnProbation = true
         slots[index].phase = .waiting
         report(.released, of: slots[index].policy.id, now: now)
     }

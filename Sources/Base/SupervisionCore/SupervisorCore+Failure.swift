@@ -126,7 +126,10 @@ extension SupervisorCore {
             return restartIntensityExceeded(index, reason: abandonedReason(child), now: now)
         }
         guard allowsRestart(index, now: now) else { return restartIntensityExceeded(index, reason: reason, now: now) }
-        if run.startedAt.duration(to: now) >= child.backoff.stableAfter { slots[index].failures = 0 }
+        if run.startedAt.duration(to: now) >= child.backoff.stableAfter {
+            slots[index].failures = 0
+            slots[index].isOnProbation = false
+        }
         let pause = child.backoff.pause(after: slots[index].failures, using: &rng)
         slots[index].failures += 1
         report(.restarting(after: pause), of: child.id, now: now)

@@ -102,7 +102,8 @@ package struct SupervisorCore: Sendable {
                 id: slot.policy.id, kind: slot.policy.kind, state: slot.phase.state,
                 since: slot.since ?? MonotonicInstant(nanoseconds: 0), restarts: max(0, slot.attempts - 1),
                 stuck: slot.stuck, abandoned: slot.abandoned, abandonedAlive: leaks(of: slot.policy.id),
-                lastFailure: slot.lastFailure, instance: slot.run?.instance)
+                lastFailure: slot.lastFailure, hasRelapsed: slot.isOnProbation && slot.phase.state == .backingOff,
+                instance: slot.run?.instance)
         }
     }
 

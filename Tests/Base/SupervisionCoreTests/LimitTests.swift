@@ -70,6 +70,22 @@ struct LimitTests {
         #expect(bench.fail("a").kinds.contains(.restarting(after: .seconds(1))))
     }
 
+    @Test(arguments: [(0, true), (3600, false)])
+    func aFailureAfterAQuarantineIsARelapseUnlessTheRunWasStable(seconds: Int, hasRelapsed: Bool) {
+        let intensity = Intensity(restarts: 1, period: .seconds(1000))
+        var bench = Bench([worker("a", exceeded: .quarantine(coolDown: .seconds(30)), intensity: intensity)])
+        bench.send(.start)
+        bench.fail("a")
+        #expect(bench.status("a")?.hasRelapsed == false)
+        bench.pass(.seconds(1))
+        bench.fail("a")
+        bench.pass(.seconds(30))
+        bench.pass(.seconds(seconds))
+        #expect(bench.status("a")?.hasRelapsed == false)
+        bench.fail("a")
+        #expect(bench.status("a")?.hasRelapsed == hasRelapsed)
+    }
+
     @Test func aChildMayBeginInQuarantine() {
         var bench = Bench([worker("a", quarantined: "three deaths in a row"), worker("b")])
         #expect(bench.send(.start).started == ["b"])

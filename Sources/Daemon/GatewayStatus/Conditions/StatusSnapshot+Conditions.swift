@@ -105,7 +105,7 @@ extension StatusSnapshot {
 
     private static func quarantined(_ node: TreeNode) -> [Condition] {
         let text = "\(node.id) is quarantined: \(node.lastFailure ?? "failed too often")"
-        return (node.state == .quarantined ? [Condition(.partQuarantined, node.id, text)] : [])
+        return (node.state == .quarantined || node.hasRelapsed ? [Condition(.partQuarantined, node.id, text)] : [])
             + node.children.flatMap(quarantined)
     }
 }
