@@ -88,7 +88,8 @@ package final class GPIODriver: Driver {
         }
         var machine = LineMachine(
             LineMachine.Plan(settings, isDebouncedByKernel: line.isDebouncedByKernel),
-            level: level, from: from, until: clock.now.nanoseconds, count: before.count, isResumed: before.hasRun)
+            level: level, from: from, until: clock.now.nanoseconds, settlingTime: settings.settlingTime.nanoseconds,
+            count: before.count, isResumed: before.hasRun)
 
         while !Task.isCancelled {
             deliver(&machine, missedBefore: before.missed, to: port)

@@ -93,6 +93,10 @@ extension GPIOSettings {
     /// The debounce period for the kernel. With zero the driver debounces, using the kernel's timestamps of the edges.
     var kernelDebounce: Duration { debounce < Self.shortestKernelDebounce ? .zero : debounce }
 
+    /// The time until the first level is known. A false level may last for one debounce period, and the true one takes
+    /// another to pass the debounce.
+    package var settlingTime: Duration { debounce * 2 }
+
     /// The edges that the kernel reports. To detect bounces, the driver needs the edges of both directions.
     var watchedEdge: Edge {
         edge != .none && debounce > .zero ? .both : edge

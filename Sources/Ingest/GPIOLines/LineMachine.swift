@@ -29,6 +29,13 @@ package struct LineMachine: Sendable {
         }
     }
 
+    /// The level of a line that has just been requested, and may still be charging through its pull resistor.
+    private struct FirstLevel: Sendable {
+        var level: Bool
+        let readAt: Int64
+        let dueAt: Int64
+    }
+
     /// Nanoseconds. The level is read at least this often, which also shows that the chip is still present.
     private static let longestBetweenLevelReads: Int64 = 1_000_000_000
 
@@ -40,6 +47,8 @@ package struct LineMachine: Sendable {
     private let plan: Plan
     private var tracker: EdgeTracker
     private var debouncer: Debouncer?
+    /// It is `nil` once the level is known.
+    private var firstLevel: FirstLevel?
     private var meter = FrequencyMeter()
     private var pending: [LineReading] = []
     /// `true` if edges were missed since the last reading.
@@ -54,10 +63,12 @@ package struct LineMachine: Sendable {
 
     /// - Parameters:
     ///   - level: The level read right after the line was requested, between `from` and `until`.
+    ///   - settlingTime: Nanoseconds after `until` in which a change only corrects `level`.
     ///   - count: The last count, if the line was read before.
     ///   - isResumed: `true` if the line was read before and then lost, so that edges may have been missed.
     package init(
-        _ plan: Plan, level: Bool, from: Int64, until: Int64, count: UInt64 = 0, isResumed: Bool = false
+        _ plan: Plan, level: Bool, from: Int64, until: Int64, settlingTime: Int64 = 0, count: UInt64 = 0,
+        isResumed: Bool = false
     ) {
         precondition(from <= until, "the level was read from \(from) until \(until)")
         self.plan = plan
@@ -69,11 +80,8 @@ package struct LineMachine: Sendable {
         debouncer = plan.debounce > 0 ? Debouncer(period: plan.debounce, level: level, at: until) : nil
         intervalStart = until
         nextLevelRead = until + min(plan.interval, Self.longestBetweenLevelReads)
-        switch plan.mode {
-        case .level: append(.level(level), at: until)
-        case .count: reportCount(at: until)
-        case .frequency: break
-        }
+        firstLevel = FirstLevel(level: level, readAt: until, dueAt: until + settlingTime)
+        reportFirstLevel(at: until)
     }
 
     /// Returns the readings since the last call, sorted by time, at most ``pendingLimit``.
@@ -94,7 +102,7 @@ package struct LineMachine: Sendable {
 
     /// When the next debounce, report or level read is due.
     package var deadline: Int64 {
-        var earliest = nextLevelRead
+        var earliest = min(nextLevelRead, firstLevel?.dueAt ?? .max)
         if let debounceEnd = debouncer?.deadline { earliest = min(earliest, debounceEnd) }
         if reportsAtInterval { earliest = min(earliest, intervalStart + plan.interval) }
         return earliest
@@ -107,6 +115,7 @@ package struct LineMachine: Sendable {
 
 extension LineMachine {
     package mutating func edge(_ edge: EdgeEvent) {
+        reportFirstLevel(at: edge.nanoseconds)
         let verdict = tracker.edge(edge)
         miss(verdict.missed)
         // An edge before the first level read adds no state, but it counts as a pulse.
@@ -142,9 +151,10 @@ extension LineMachine {
 
     /// Advances the time to `now`. All edges before `now` must have been passed.
     package mutating func tick(at now: Int64) {
+        reportFirstLevel(at: now)
         if let change = debouncer?.stableChange(at: now) { accept(change.level, at: change.nanoseconds) }
         guard reportsAtInterval, plan.mode != .level, now >= intervalStart + plan.interval else { return }
-        report(at: now)
+        if firstLevel == nil { report(at: now) }
         beginInterval(at: now)
     }
 
@@ -157,8 +167,25 @@ extension LineMachine {
 // MARK: Effects
 
 extension LineMachine {
+    /// Makes the first reading when the settling time is over.
+    private mutating func reportFirstLevel(at now: Int64) {
+        guard let first: FirstLevel = firstLevel, first.dueAt <= now else { return }
+        firstLevel = nil
+        let level: Bool = debouncer?.stableChange(at: first.dueAt)?.level ?? first.level
+        // The next change may be dated within the settling time, and this reading must come before it.
+        switch plan.mode {
+        case .level: append(.level(level), at: first.readAt)
+        case .count: reportCount(at: first.readAt)
+        case .frequency: break
+        }
+    }
+
     /// Processes a debounced change of the level.
     private mutating func accept(_ level: Bool, at now: Int64) {
+        guard firstLevel == nil else {
+            firstLevel?.level = level
+            return
+        }
         guard isWanted(level) else { return }
         switch plan.mode {
         case .level: append(.level(level), at: now)
@@ -173,8 +200,8 @@ extension LineMachine {
         miss(1)
         if debouncer != nil {
             if let change = debouncer?.edge(to: level, at: now) { accept(change.level, at: change.nanoseconds) }
-        } else if plan.mode == .level, isWanted(level) {
-            append(.level(level), at: now)
+        } else if plan.mode == .level {
+            accept(level, at: now)
         }
     }
 

@@ -15,12 +15,13 @@ struct LineBench {
     init(
         mode: GPIOSettings.Mode = .level, edge: GPIOSettings.Edge? = nil, debounce: Duration = .zero,
         interval: Duration = .seconds(1), level: Bool = false, isNumbered: Bool = false, byKernel: Bool = false,
-        count: UInt64 = 0, isResumed: Bool = false
+        count: UInt64 = 0, isResumed: Bool = false, settles: Bool = false
     ) {
         let settings = GPIOSettings(
             chip: "gpiochip0", line: .number(3), mode: mode, edge: edge, debounce: debounce, interval: interval)
         machine = LineMachine(
-            LineMachine.Plan(settings, isDebouncedByKernel: byKernel), level: level, from: 0, until: 0, count: count,
+            LineMachine.Plan(settings, isDebouncedByKernel: byKernel), level: level, from: 0, until: 0,
+            settlingTime: settles ? settings.settlingTime.nanoseconds : 0, count: count,
             isResumed: isResumed)
         self.isNumbered = isNumbered
         drain()

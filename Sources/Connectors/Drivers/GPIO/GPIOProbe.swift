@@ -7,7 +7,7 @@ import Settings
 import Threads
 
 extension GPIOSource {
-    /// The first level comes at once.
+    /// The first level comes at once, unless the line has a long debounce.
     private static let probeLimit = Duration.milliseconds(150)
 
     package func probe(_ probe: DriverProbe) async -> [Finding] {
