@@ -67,11 +67,15 @@ extension Chip {
         return library.pointee
     }
 
+    /// The chips of the 40-pin header on the Raspberry Pi 5, on the 4, and on earlier models. The header is usually
+    /// `gpiochip0`, but some kernels have no chip with that number.
+    private static let headerLabels: [String] = ["pinctrl-rp1", "pinctrl-bcm2711", "pinctrl-bcm2835"]
+
     private static func path(of text: String, _ library: covey_gpio_library) throws(GPIOError) -> String {
-        if text.hasPrefix("/") { return text }
-        let path = "/dev/" + text
+        let path: String = text.hasPrefix("/") ? text : "/dev/" + text
         if access(path, F_OK) == 0 { return path }
-        let labelled = present(library).filter { $0.label == text }
+        let labels: [String] = path == "/dev/gpiochip0" ? headerLabels : [text]
+        let labelled = present(library).filter { labels.contains($0.label) }
         if labelled.count > 1 {
             let names = labelled.map(\.name).joined(separator: ", ")
             throw GPIOError(

@@ -121,4 +121,18 @@ extension ChipTests {
         #expect(elapsed < .seconds(30), "\(elapsed.text)")
         #expect(last.map(\.value) == [.number(3)])
     }
+
+    /// Some kernels give the header of a Pi 5 a number after those of its internal chips.
+    @Test func theHeaderIsFoundByItsLabelIfTheFirstChipIsMissing() async throws {
+        let first = try SimulatedChip()
+        _ = try SimulatedChip(label: "gpio-brcmstb@107d508500")
+        let header = try SimulatedChip(label: "pinctrl-rp1")
+        try header.pull(3, up: true)
+        let settings = GPIOSettings(chip: "gpiochip0", line: .number(3))
+        let before = RunningDriver(settings)
+        #expect(try await before.next().value == .flag(false))
+        _ = try await before.stop()
+        try first.unplug()
+        #expect(try await RunningDriver(settings).next().value == .flag(true))
+    }
 }

@@ -15,9 +15,11 @@ final class SimulatedChip: Sendable {
     private static let serial = Atomic(0)
 
     /// - Parameter hogs: Lines that the kernel uses itself, and their consumer names.
-    init(lines: Int = 8, names lineNames: [Int: String] = [:], hogs: [Int: String] = [:]) throws {
+    init(label ownLabel: String? = nil, lines: Int = 8, names lineNames: [Int: String] = [:], hogs: [Int: String] = [:])
+        throws
+    {
         let number = Self.serial.wrappingAdd(1, ordering: .relaxed).newValue
-        label = "simulated-\(number)"
+        label = ownLabel ?? "simulated-\(number)"
         folder = "/sys/kernel/config/gpio-sim/chip\(number)"
         let bank = folder + "/bank"
         var made: [String] = []

@@ -26,7 +26,8 @@ package struct GPIOSource: DriverConnector {
     package init?(_ table: TableReader) {
         let chip = table.value(
             "chip", ValueType.identifier.checked("name, label or path", Self.checkChip), default: "gpiochip0",
-            "The GPIO chip. A label such as `pinctrl-bcm2835` stays the same if the kernel renumbers the chips.")
+            "The GPIO chip. A label such as `pinctrl-bcm2835` stays the same if the kernel renumbers the chips. If `gpiochip0` is missing, it stands for the header of a Raspberry Pi."
+        )
         let number = table.required(
             "line", Self.lineName, example: #"3, or its name: line = "DOOR""#,
             "The line's number on the chip, or its name in the board's device tree.")
