@@ -1,11 +1,31 @@
 import ConnectorKit
 import Devices
+import Environment
 import Glibc
 import Model
 import Posix
 
 /// `file`: reads all files that match a pattern. The search is repeated each time, as sensors come and go.
 struct FileDriver: LocalDriver {
+    private struct Sensor {
+        /// The name for `{device}`, if the path has that.
+        let name: String?
+        let files: [String]
+    }
+
+    /// The result of reading each file of a sensor once.
+    private struct Attempt {
+        let sensor: Sensor
+        let decoded: Decoded
+        let raw: [UInt8]
+        let duration: Duration
+    }
+
+    /// A quarter of a DHT22's reads may fail, and its driver in the kernel never repeats one.
+    private static let attempts: Int = 4
+    /// A DHT22 needs this time between two measurements.
+    private static let retryPause: Duration = .seconds(2)
+
     let settings: FileSettings
 
     func run(_ port: any LocalPort) async throws {
@@ -22,23 +42,51 @@ struct FileDriver: LocalDriver {
             }
             if known.count > 2 * Limits.readingsPerMessage { known = [:] }
             for path in paths { known.updateValue(level.map { Self.deviceName(of: path, at: $0) }, forKey: path) }
-            for (name, all) in Dictionary(grouping: known.keys.sorted(), by: { known[$0] ?? nil }) {
-                var decoded = Decoded()
-                var raw: [UInt8] = []
-                for group in Dictionary(grouping: all, by: metric).sorted(by: { $0.value[0] < $1.value[0] }).map(
-                    \.value)
-                {
-                    try Task.checkCancellation()
-                    port.heartbeat()
-                    let present = group.filter(paths.contains)
-                    decoded.add { () throws(Rejection) in
-                        let path = try Self.only(of: group, present: present)
-                        return try read(path, raw: &raw)
-                    }
+            let sensors: [Sensor] = Dictionary(grouping: known.keys.sorted(), by: { known[$0] ?? nil }).map {
+                Sensor(name: $0.key, files: $0.value)
+            }
+            try await poll(sensors, present: paths, port)
+        }
+    }
+
+    /// Delivers one result for each sensor. A sensor whose read has failed is tried again after all others, as long as
+    /// that does not delay the next poll.
+    private func poll(_ sensors: [Sensor], present: [String], _ port: any LocalPort) async throws {
+        let nextPoll: MonotonicInstant = port.clock.now.advanced(by: settings.interval)
+        let pause: Duration = min(Self.retryPause, settings.interval / Self.attempts)
+        var unread: [Sensor] = sensors
+        for attempt in 1...Self.attempts {
+            var failures: [Attempt] = []
+            for sensor in unread {
+                let result: Attempt = try read(sensor, present: present, port)
+                if result.decoded.rejections.contains(where: { $0.reason == .readFailed }) {
+                    failures.append(result)
+                } else {
+                    await port.deliver(result.decoded, raw: result.raw, from: sensor.name)
                 }
-                await port.deliver(decoded, raw: raw, from: name)
+            }
+            let end: MonotonicInstant = port.clock.now.advanced(by: failures.reduce(pause) { $0 + $1.duration })
+            guard !failures.isEmpty, attempt < Self.attempts, end <= nextPoll else {
+                for result in failures { await port.deliver(result.decoded, raw: result.raw, from: result.sensor.name) }
+                return
+            }
+            unread = failures.map(\.sensor)
+            try await port.clock.sleep(for: pause)
+        }
+    }
+
+    private func read(_ sensor: Sensor, present: [String], _ port: any LocalPort) throws -> Attempt {
+        let start: MonotonicInstant = port.clock.now
+        var decoded: Decoded = Decoded()
+        var raw: [UInt8] = []
+        for group in Dictionary(grouping: sensor.files, by: metric).values.sorted(by: { $0[0] < $1[0] }) {
+            try Task.checkCancellation()
+            port.heartbeat()
+            decoded.add { () throws(Rejection) in
+                try read(try Self.only(of: group, present: group.filter(present.contains)), raw: &raw)
             }
         }
+        return Attempt(sensor: sensor, decoded: decoded, raw: raw, duration: start.duration(to: port.clock.now))
     }
 
     private func metric(of path: String) -> String { settings.metric ?? Self.file(at: path).metric }

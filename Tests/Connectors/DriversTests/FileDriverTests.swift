@@ -1,0 +1,69 @@
+import ConnectorKit
+import Devices
+import Environment
+import Glibc
+import Model
+import Posix
+import Settings
+import Synchronization
+import TOMLConfiguration
+import TestKit
+import Testing
+
+@Suite struct FileDriverTests {
+    /// Two DHT22, of which `wet` fails until a given time. As with the kernel's driver, its file can be opened, but
+    /// reading it gives an error. Time passes only in the driver's pauses, and ends after the first poll.
+    private final class Sensors: LocalPort, Environment.Clock {
+        let folder: String
+        let results = Mutex<[String]>([])
+        private let time = ManualClock()
+        private let start: MonotonicInstant
+        private let failsFor: Duration
+
+        init(failsFor: Duration) throws {
+            self.failsFor = failsFor
+            start = time.now
+            folder = "/tmp/covey-dht-\(getpid())-\(failsFor.components.seconds)"
+            try File.makeDirectory(folder + "/wet/in_temp_input")
+            try File.makeDirectory(folder + "/dry")
+            try File.replace(folder + "/dry/in_temp_input", with: Array("21500\n".utf8))
+        }
+
+        deinit {
+            for path in ["/wet/in_temp_input", "/dry/in_temp_input", "/wet", "/dry", ""] { remove(folder + path) }
+        }
+
+        var clock: any Environment.Clock { self }
+        var now: MonotonicInstant { time.now }
+        var stamp: Stamp { time.stamp }
+
+        func sleep(until deadline: MonotonicInstant) async throws {
+            guard start.duration(to: deadline) < .seconds(10) else { throw CancellationError() }
+            time.advance(by: now.duration(to: deadline))
+            if start.duration(to: now) >= failsFor, rmdir(folder + "/wet/in_temp_input") == 0 {
+                try File.replace(folder + "/wet/in_temp_input", with: Array("4000\n".utf8))
+            }
+        }
+
+        func heartbeat() {}
+        func log(_ line: String) {}
+
+        func deliver(_ decoded: Decoded, raw: Message, from sender: Sender?, waitsForDisk: Bool) -> Rejection? {
+            let words = decoded.measurements.map(\.metric) + decoded.rejections.map(\.reason.rawValue)
+            let second = start.duration(to: now).components.seconds
+            results.withLock { $0.append("\(sender?.name ?? "") \(words.joined()) at \(second)") }
+            return nil
+        }
+    }
+
+    @Test(arguments: [(1, "wet temp at 2"), (5, "wet temp at 6"), (60, "wet read-failed at 6")])
+    func `a failed read is repeated within its poll, and delays no other sensor`(seconds: Int, result: String)
+        async throws
+    {
+        let sensors = try Sensors(failsFor: .seconds(seconds))
+        let text = "[[device]]\nid = '{device}'\ndriver = 'file'\npath = '\(sensors.folder)/{device}/in_temp_input'"
+        let device = try GatewayConfiguration.load(text: text, path: "/covey.toml", files: .none).get().devices[0]
+        if case .local(let driver) = device.source.input { try? await driver.run(sensors) }
+        #expect(sensors.results.withLock(\.self) == ["dry temp at 0", result])
+    }
+}
