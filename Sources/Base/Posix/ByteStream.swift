@@ -121,10 +121,17 @@ package final class ByteStream {
         return false
     }
 
+    /// The login prompt on a board's own UART takes the port away from the group `dialout`.
+    private static func mayBeConsole(_ path: String) -> Bool {
+        ["/dev/ttyS", "/dev/ttyAMA"].contains(where: File.resolved(path).hasPrefix)
+    }
+
     private static func failure(_ code: CInt, at name: String) -> Failure {
         let reason = String(cString: strerror(code))
         let text =
             switch code {
+            case EACCES where mayBeConsole(name):
+                "\(reason); run sudo covey init --drivers, and turn off the serial console if it uses this port"
             case EPERM, EACCES: "\(reason); run sudo covey init --drivers"
             case EBUSY: "another program or [[device]] uses the port"
             case ENOTTY: "this is not a serial port"
