@@ -31,9 +31,9 @@ package struct DriverPort: Sendable {
     package let confirm: @Sendable (Sample) -> Void
     /// Reports that the driver is alive. A driver without a heartbeat past its deadline is replaced.
     package let heartbeat: @Sendable () -> Void
-    /// Returns the value of the newest stored reading of a metric, also one of an earlier process, before any rule
-    /// scaled it.
-    package var lastValue: @Sendable (_ metric: String) async -> Double? = { _ in nil }
+    /// Returns the newest stored reading of a metric, also one of an earlier process, as it was before any rule scaled
+    /// it.
+    package var lastSample: @Sendable (_ metric: String) async -> Sample? = { _ in nil }
 
     package init(
         clock: any Clock, emit: @escaping @Sendable ([Sample]) -> Void,

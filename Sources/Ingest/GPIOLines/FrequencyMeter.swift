@@ -1,3 +1,15 @@
+/// The rate that was stored last, before the line was requested again.
+package struct StoredRate: Sendable {
+    let hertz: Double
+    /// Nanoseconds since its reading; `nil` if the clocks do not tell.
+    let age: Int64?
+
+    package init(hertz: Double, age: Int64?) {
+        self.hertz = hertz
+        self.age = age
+    }
+}
+
 /// Measures the frequency for each interval. It divides whole periods by the time between their edges instead of
 /// counting edges per interval. So one second is enough to distinguish 50.2 Hz from 50 Hz, and a meter with a pulse
 /// every minute has a steady rate. Pure.
@@ -13,6 +25,18 @@ struct FrequencyMeter {
     /// The last result, in edges per second.
     private var rate = 0.0
 
+    /// Continues with an earlier rate, as if its last edge were at `now`. Returns `true` if the rate would still hold
+    /// even without any edge in the `age` nanoseconds since its measurement.
+    mutating func resume(rate earlier: Double, age: Int64?, at now: Int64) -> Bool {
+        rate = earlier
+        last = now
+        return age.map(holds) ?? false
+    }
+
+    private func holds(after nanoseconds: Int64) -> Bool {
+        rate > 0 && Double(nanoseconds) / 1e9 * rate < Self.missedPeriods
+    }
+
     mutating func edge(at nanoseconds: Int64) {
         if edges == 0 { first = nanoseconds }
         last = nanoseconds
@@ -25,21 +49,23 @@ struct FrequencyMeter {
     /// |---|---|---|
     /// | 0 | an edge within three periods | `nil` |
     /// | 0 | none | 0 |
-    /// | n ≥ 2 | a rate of 0 | (n − 1) ÷ (last − first) |
+    /// | n ≥ 2 | a rate of 0, or no edge ever | (n − 1) ÷ (last − first) |
     /// | n ≥ 1 | an edge | n ÷ (last − previous) |
-    /// | 1 | no edge ever | 0, as one edge has no period |
+    /// | 1 | no edge ever | 0, as one edge has no period; `nil` with a resumed rate |
     mutating func endInterval(at now: Int64) -> Double? {
         let count = exchange(&edges, with: 0)
         guard count > 0 else {
-            if rate > 0, Double(now - last) / 1e9 * rate < Self.missedPeriods { return nil }
+            if holds(after: now - last) { return nil }
             rate = 0
             return 0
         }
         let from = exchange(&previous, with: last)
-        if rate == 0, last > first {
+        if rate == 0 || from == nil, last > first {
             rate = perSecond(count - 1, last - first)
         } else if let from, last > from {
             rate = perSecond(count, last - from)
+        } else if rate > 0 {
+            return nil
         }
         return rate
     }

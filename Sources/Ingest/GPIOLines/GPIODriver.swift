@@ -58,11 +58,13 @@ package final class GPIODriver: Driver {
         if let fault = settings.fault {
             throw GPIOError(.invalidSettings, place: settings.place, message: fault)
         }
-        if settings.mode == .count, !memory.withLock(\.hasRun), let last = await port.lastValue("count"),
+        if settings.mode == .count, !memory.withLock(\.hasRun),
+            let last = await port.lastSample("count")?.value.asNumber,
             let count = UInt64(exactly: last.rounded()), count < 1 << 53
         {
             memory.withLock { $0 = Memory(count: count, hasRun: true) }
         }
+        let lastRate: Sample? = settings.mode == .frequency ? await port.lastSample("frequency") : nil
         let wakeup: Wakeup
         do {
             wakeup = try Wakeup()
@@ -70,13 +72,13 @@ package final class GPIODriver: Driver {
             throw GPIOError(.system, place: settings.place, message: "\(error)")
         }
         try await withTaskCancellationHandler {
-            try watch(port, wakeup)
+            try watch(port, wakeup, lastRate: lastRate)
         } onCancel: {
             wakeup.signal()
         }
     }
 
-    private func watch(_ port: DriverPort, _ wakeup: Wakeup) throws(GPIOError) {
+    private func watch(_ port: DriverPort, _ wakeup: Wakeup, lastRate: Sample?) throws(GPIOError) {
         port.heartbeat()
         let line = try Chip(opening: settings.chip).request(settings, bufferedEdges: bufferedEdges)
         let clock = port.clock
@@ -90,6 +92,9 @@ package final class GPIODriver: Driver {
             LineMachine.Plan(settings, isDebouncedByKernel: line.isDebouncedByKernel),
             level: level, from: from, until: clock.now.nanoseconds, settlingTime: settings.settlingTime.nanoseconds,
             count: before.count, isResumed: before.hasRun)
+        if let lastRate, let hertz: Double = lastRate.value.asNumber {
+            machine.resume(from: StoredRate(hertz: hertz, age: Self.age(of: lastRate.stamp, at: clock.stamp)))
+        }
 
         while !Task.isCancelled {
             deliver(&machine, missedBefore: before.missed, to: port)
@@ -105,6 +110,15 @@ package final class GPIODriver: Driver {
         try line.drain(into: &machine)
         machine.finish(at: now)
         deliver(&machine, missedBefore: before.missed, to: port)
+    }
+
+    /// Returns nanoseconds; `nil` if the clocks cannot be compared.
+    private static func age(of stamp: Stamp, at now: Stamp) -> Int64? {
+        guard stamp.isEarlier(than: now) else { return nil }
+        if stamp.boot == now.boot {
+            return Duration.microseconds(now.uptime.rawValue - stamp.uptime.rawValue).nanoseconds
+        }
+        return Duration.milliseconds(now.wall.rawValue - stamp.wall.rawValue).nanoseconds
     }
 
     private func deliver(_ machine: inout LineMachine, missedBefore: UInt64, to port: DriverPort) {

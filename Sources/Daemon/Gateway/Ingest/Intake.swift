@@ -50,7 +50,7 @@ final class Intake: Sendable {
             clock: clock, emit: { [weak self] in self?.offer($0, from: device) },
             confirm: { [directory] sample in Task { await directory[device]?.device.confirm(sample) } },
             heartbeat: heartbeat)
-        port.lastValue = { [directory, gateway] metric in
+        port.lastSample = { [directory, gateway] metric in
             let stored = await gateway.read { $0.newestReadings(of: device, includingCopies: false) }
             return await directory[device]?.device.lastSample(of: metric, stored: stored)
         }

@@ -62,7 +62,7 @@ package actor Device {
     }
 
     /// See ``DeviceState/lastSample(of:stored:)``.
-    package func lastSample(of metric: String, stored: [Reading]) -> Double? {
+    package func lastSample(of metric: String, stored: [Reading]) -> Sample? {
         state.lastSample(of: metric, stored: stored)
     }
 

@@ -202,16 +202,12 @@ package struct DeviceState: Sendable {
         return finished(outcome, now)
     }
 
-    /// The number that the driver has sent for the last reading of a metric; `nil` if there is none.
+    /// Returns the sample that has given the last reading of a metric; `nil` if there is none.
     ///
     /// - Parameter stored: The newest readings of this device on the disk, which may be of an earlier process.
-    package func lastSample(of metric: String, stored: [Reading]) -> Double? {
-        let name = policy.rules.storedName(of: metric)
-        let last = [name, metric].lazy.compactMap { name in
-            series.latest(metric: name) ?? stored.last { $0.series.metric == name }
-        }.first
-        guard let last, case .number(let number) = last.value else { return nil }
-        return policy.rules.rule(for: metric)?.reverted(number, unit: last.series.unit) ?? number
+    package func lastSample(of metric: String, stored: [Reading]) -> Sample? {
+        let own: Reading? = series.latest(metric: policy.rules.storedName(of: metric))
+        return policy.rules.lastSample(of: metric, among: stored + [own].compactMap(\.self))
     }
 
     /// Compares a value that the driver has read again with the last reading. Returns `nil` if they differ, as a limit

@@ -151,6 +151,21 @@ extension [ValueRule] {
     /// The name under which a metric is stored.
     func storedName(of metric: String) -> String { rule(for: metric)?.rename ?? metric }
 
+    /// Returns the sample that these rules would convert to the last reading of a metric.
+    ///
+    /// - Parameter readings: The readings of one device, the oldest first.
+    func lastSample(of metric: String, among readings: [Reading]) -> Sample? {
+        let names: [String] = [storedName(of: metric), metric]
+        guard let last: Reading = names.compactMap({ name in readings.last { $0.series.metric == name } }).first else {
+            return nil
+        }
+        var value: Value = last.value
+        if case .number(let number) = value, let rule: ValueRule = rule(for: metric) {
+            value = .number(rule.reverted(number, unit: last.series.unit))
+        }
+        return Sample(metric: metric, value: value, quality: last.quality, stamp: last.stamp)
+    }
+
     /// Converts the values. Returns the rule of each that remains, or nothing if there are no rules.
     func apply(to decoded: inout Decoded) -> [ValueRule?] {
         if isEmpty { return [] }
