@@ -64,6 +64,7 @@ package struct DeviceConfiguration: Hashable, Sendable {
     package var gpio: GPIOSource? { source as? GPIOSource }
 
     package var isOutput: Bool { gpio?.isOutput == true }
+    package var isGPIOInput: Bool { gpio?.isOutput == false }
     package var acceptsCommands: Bool { isOutput || source.commandTerms != nil }
 }
 

@@ -4,6 +4,7 @@ import Devices
 import GatewaySetup
 import Model
 import Supervision
+import SupervisionCore
 import TOMLConfiguration
 
 extension DeviceService {
@@ -18,7 +19,8 @@ extension DeviceService {
 
     /// Changes and removes devices. Call it when no message of a former topic can arrive any more.
     func finishReload(_ steps: ReloadSteps, _ report: inout ReloadReport) async {
-        for (id, entry) in context.directory.all {
+        let lines: [DeviceID] = await exchangeLines(steps, &report)
+        for (id, entry) in context.directory.all where !lines.contains(id) {
             switch steps.change(of: id, configuredAs: entry.pattern) {
             case .none: break
             case .policy(let device): await limit(id, to: device, &report)
@@ -30,6 +32,36 @@ extension DeviceService {
             [], with: steps.patternDrivers.started.compactMap(localChild), under: "devices", &report)
     }
 
+    /// Changes the GPIO inputs, and returns their ids. All release their lines before any requests one, as a line may
+    /// pass to another device. An input that waits after a failure is tried again at once.
+    private func exchangeLines(_ steps: ReloadSteps, _ report: inout ReloadReport) async -> [DeviceID] {
+        let inputs: [DeviceConfiguration] = (steps.old.devices + steps.new.devices).filter(\.isGPIOInput)
+        let ids: [DeviceID] = Set(inputs.compactMap { DeviceID(validating: $0.id) }).sorted()
+        let children: TreeNode? = await supervisor.tree()["devices"]
+        var stopped: [DeviceID] = []
+        for id in ids {
+            guard let pattern: String = context.directory[id]?.pattern else { continue }
+            var needsStart: Bool = children?[id.rawValue]?.state != .running
+            switch steps.change(of: id, configuredAs: pattern) {
+            case .none: break
+            case .policy(let device):
+                await limit(id, to: device, &report)
+            case .all(let device):
+                await adopt(id, device)
+                report.done.append("device \(id) has changed")
+                needsStart = true
+            case .removed:
+                await remove(id, &report)
+                needsStart = false
+            }
+            guard needsStart else { continue }
+            await stop(id, &report)
+            stopped.append(id)
+        }
+        for id in stopped { await start(id, &report) }
+        return ids
+    }
+
     private func addDevices(_ devices: [DeviceConfiguration], _ report: inout ReloadReport) async {
         for device in devices {
             guard let id = DeviceID(validating: device.id), context.directory[id] == nil else { continue }
@@ -39,7 +71,7 @@ extension DeviceService {
                 continue
             }
             context.directory.place(id, device, now: context.clock.now)
-            await start(id, &report)
+            if !device.isGPIOInput { await start(id, &report) }
             report.done.append("device \(id) is new")
         }
     }

@@ -32,7 +32,8 @@ struct DeviceService: Sendable {
         guard case .local(let driver) = device.source.input else { return nil }
         return ChildSpec(
             device.id, placement: .ownThread, heartbeat: Heartbeat(deadline: patience.heartbeat),
-            backoff: Backoff(initial: patience.firstPause, maximum: .seconds(60)), exceeded: ChildSpec.shortQuarantine,
+            backoff: Backoff(initial: patience.firstPause, maximum: .seconds(60)),
+            exceeded: .quarantine(coolDown: patience.quarantine),
             intensity: ChildSpec.usualIntensity
         ) {
             let refused = context.configuration.portConflict(of: device).map(RefusedDriver.init)
@@ -55,7 +56,8 @@ struct DeviceService: Sendable {
         return ChildSpec(
             id.rawValue, placement: driver.blocksThread ? .ownThread : .pool,
             heartbeat: Heartbeat(deadline: patience.heartbeat),
-            backoff: Backoff(initial: patience.firstPause, maximum: .seconds(60)), exceeded: ChildSpec.longQuarantine,
+            backoff: Backoff(initial: patience.firstPause, maximum: .seconds(60)),
+            exceeded: .quarantine(coolDown: patience.quarantine),
             intensity: ChildSpec.usualIntensity
         ) { child in
             try await driver.run(intake.port(for: id) { child.heartbeat() })

@@ -17,6 +17,8 @@ struct DriverFaultTests {
         // Short enough for a test, and long enough for the healthy drivers, which share the processors with busy loops.
         patience.heartbeat = .seconds(3)
         patience.firstPause = .milliseconds(20)
+        // All drivers must be in quarantine at the same time.
+        patience.quarantine = .seconds(600)
         return patience
     }()
 
