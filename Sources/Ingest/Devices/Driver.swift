@@ -34,6 +34,8 @@ package struct DriverPort: Sendable {
     /// Returns the newest stored reading of a metric, also one of an earlier process, as it was before any rule scaled
     /// it.
     package var lastSample: @Sendable (_ metric: String) async -> Sample? = { _ in nil }
+    /// The count with which a pulse meter continues; `nil` for a new one.
+    package var countedPulses: UInt64?
 
     package init(
         clock: any Clock, emit: @escaping @Sendable ([Sample]) -> Void,

@@ -12,7 +12,7 @@ import Threads
 ///
 /// The line stays requested while ``run(_:)`` runs. If the chip is missing, in use or removed, it throws a
 /// ``GPIOError``. The supervisor then runs the driver again, and a count continues at its last value. After a
-/// restart or a reload, that is the last stored one. Its first reading has the quality `edges-missed`.
+/// restart or a reload, the port provides that. Its first reading has the quality `edges-missed`.
 package final class GPIODriver: Driver {
     /// State that is kept between runs.
     private struct Memory {
@@ -24,7 +24,7 @@ package final class GPIODriver: Driver {
     private static let countTraits: TraitTable = {
         var traits = SeriesTraits(kind: .counter, role: .main)
         traits.isSentOnChange = true
-        return TraitTable(metrics: ["count": traits])
+        return TraitTable(metrics: [PulseMeter.metric: traits])
     }()
 
     package let settings: GPIOSettings
@@ -58,10 +58,7 @@ package final class GPIODriver: Driver {
         if let fault = settings.fault {
             throw GPIOError(.invalidSettings, place: settings.place, message: fault)
         }
-        if settings.mode == .count, !memory.withLock(\.hasRun),
-            let last = await port.lastSample("count")?.value.asNumber,
-            let count = UInt64(exactly: last.rounded()), count < 1 << 53
-        {
+        if !memory.withLock(\.hasRun), let count: UInt64 = port.countedPulses {
             memory.withLock { $0 = Memory(count: count, hasRun: true) }
         }
         let lastRate: Sample? = settings.mode == .frequency ? await port.lastSample("frequency") : nil
@@ -140,7 +137,8 @@ package final class GPIODriver: Driver {
         case .level(let level):
             return Sample(metric: "level", value: .flag(level), quality: reading.quality, stamp: stamp)
         case .count(let count):
-            var sample = Sample(metric: "count", value: .number(Double(count)), quality: reading.quality, stamp: stamp)
+            var sample = Sample(
+                metric: PulseMeter.metric, value: .number(Double(count)), quality: reading.quality, stamp: stamp)
             sample.traits = Self.countTraits
             return sample
         case .frequency(let hertz):

@@ -117,6 +117,7 @@ package struct GPIOSource: DriverConnector {
     }
 
     package var isOutput: Bool { safeLevel != nil }
+    package var countsPulses: Bool { line.mode == .count }
     package var input: DeviceInput { isOutput ? .provided : .sampled(GPIODriver(line)) }
     /// Tells the line from all others of its board.
     package var lineIdentity: String { "\(line.chip) \(line.line)" }

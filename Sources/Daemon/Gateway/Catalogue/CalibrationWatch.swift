@@ -36,16 +36,19 @@ struct CalibrationWatch {
     /// Follows the configuration without a pause, as an alarm must know of an exchange before the next reading.
     mutating func run() async {
         let changes: Changes = Changes(
-            of: [context.live.changes, context.core.newSeries, context.sharedCatalogue.changes], clock: context.clock)
+            of: [context.live.changes, context.core.newSeries, context.sharedCatalogue.changes, task.meters.changes],
+            clock: context.clock)
         var seen: Set<Series> = []
         var revision: Int = -1
         while await changes.next() {
             let before: [Series: DialEdit] = calibrations
+            let edition: Int = context.live.edition
             await recordEdits()
             // A declaration may make a known series a counter.
             if exchange(&revision, with: context.sharedCatalogue.revision) != revision { seen = [] }
             await addCounters(except: &seen)
             if calibrations != before { save() }
+            await task.meters.release(edition: edition)
         }
     }
 

@@ -26,6 +26,7 @@ struct CatalogueTask: Sendable {
     let context: GatewayContext
     let control: ControlService
     let links: IngestLinks
+    let meters: PulseMeters
     let store: SavedStore
     private var shared: SharedCatalogue { context.sharedCatalogue }
 

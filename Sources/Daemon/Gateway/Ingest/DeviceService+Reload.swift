@@ -58,6 +58,7 @@ extension DeviceService {
             await stop(id, &report)
             stopped.append(id)
         }
+        await meters.save()
         for id in stopped { await start(id, &report) }
         return ids
     }
@@ -83,6 +84,7 @@ extension DeviceService {
     }
 
     private func adopt(_ id: DeviceID, _ new: DeviceConfiguration) async {
+        await meters.prepare(for: new)
         await context.directory[id]?.device.adopt(new.policy, now: context.clock.now)
         context.directory.place(id, new, now: context.clock.now)
     }

@@ -15,6 +15,7 @@ struct DeviceService: Sendable {
     let supervisor: Supervisor
     let roster: DeviceRegistry
     let intake: Intake
+    let meters: PulseMeters
     let discovery: Discovery
     let control: ControlService
     let duties: DutyService
@@ -53,6 +54,7 @@ struct DeviceService: Sendable {
         guard let driver = drivers[id] ?? control.drivers[id.rawValue] ?? context.configuration.driver(of: id) else {
             return context.configuration.device(configuredAs: id.rawValue).flatMap(localChild) ?? .passive(id.rawValue)
         }
+        let isMeter: Bool = context.configuration.device(configuredAs: id.rawValue)?.pulseMeter != nil
         return ChildSpec(
             id.rawValue, placement: driver.blocksThread ? .ownThread : .pool,
             heartbeat: Heartbeat(deadline: patience.heartbeat),
@@ -60,7 +62,8 @@ struct DeviceService: Sendable {
             exceeded: .quarantine(coolDown: patience.quarantine),
             intensity: ChildSpec.usualIntensity
         ) { child in
-            try await driver.run(intake.port(for: id) { child.heartbeat() })
+            let port: DriverPort = intake.port(for: id) { child.heartbeat() }
+            try await driver.run(isMeter ? meters.port(for: id, before: port) : port)
         }
     }
 

@@ -57,7 +57,7 @@ final class Intake: Sendable {
         return port
     }
 
-    private func offer(_ samples: [Sample], from device: DeviceID) {
+    func offer(_ samples: [Sample], from device: DeviceID) {
         state.withLock { state in
             let inlet =
                 state.inlets[device]

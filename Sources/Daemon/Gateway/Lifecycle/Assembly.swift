@@ -156,9 +156,10 @@ struct Assembly {
         _ context: GatewayContext, _ control: ControlService, _ duties: DutyService, drivers: [DeviceID: any Driver],
         patience: Gateway.DriverTimeouts
     ) -> DeviceService {
-        DeviceService(
+        let intake: Intake = Intake(directory: context.directory, gateway: context.core, clock: clock, log: log)
+        return DeviceService(
             context: context, supervisor: supervisor, roster: roster,
-            intake: Intake(directory: context.directory, gateway: context.core, clock: clock, log: log),
+            intake: intake, meters: PulseMeters(context: context, intake: intake, store: storage.store, files: files),
             discovery: discovery, control: control, duties: duties, drivers: drivers, patience: patience)
     }
 

@@ -72,7 +72,8 @@ package final class Gateway: Sendable {
         cluster = assembly.makeCluster(context, brokers, control, site)
         rules = RuleService(
             inbox: assembly.ruleInbox, site: site, links: brokers.links, control: control, history: history)
-        catalogue = CatalogueTask(context: context, control: control, links: brokers.links, store: store)
+        catalogue = CatalogueTask(
+            context: context, control: control, links: brokers.links, meters: devices.meters, store: store)
         adjustments = AdjustmentTask(live: context.live, bucket: control.adjustments, site: site, store: store)
         deviceWatch = DeviceWatch(
             context: context, senders: devices.roster.senders, valueEnds: assembly.valueEnds, store: store)
@@ -102,6 +103,7 @@ package final class Gateway: Sendable {
     /// gives up.
     package func run() async throws {
         await values.restore()
+        await devices.meters.restore()
         catalogue.restore()
         adjustments.restore()
         await rules.restore()
@@ -123,6 +125,7 @@ package final class Gateway: Sendable {
     private func close() async {
         manager.stopping()
         tails.close()
+        await devices.meters.save()
         let isClean = await context.clock.wait(atMost: .seconds(3)) { await self.context.core.stop() }
         if !isClean {
             context.logger.error(
