@@ -49,10 +49,15 @@ package final class OutputDriver: Driver {
 
     /// Reconnects by itself: a quarantine would keep the output unusable long after the service is back.
     package func run(_ port: DriverPort) async throws {
+        var history: OutputHistory = OutputHistory(
+            safeLevel: settings.rules.safeLevel, stored: await port.lastSample(OutputHistory.metric),
+            lastSignOfLife: port.lastSignOfLife)
         while true {
             port.heartbeat()
             do {
-                events(.notReadyReason("output service: " + (await serve(try PacketSocket.connected(to: path), port))))
+                let reason: String = await serve(try PacketSocket.connected(to: path), port, &history)
+                port.emit(history.disconnected(now: port.clock.stamp))
+                events(.notReadyReason("output service: " + reason))
             } catch {
                 events(
                     .notReadyReason(
@@ -64,7 +69,7 @@ package final class OutputDriver: Driver {
     }
 
     /// Returns the reason for the end of the connection.
-    private func serve(_ socket: PacketSocket, _ port: DriverPort) async -> String {
+    private func serve(_ socket: PacketSocket, _ port: DriverPort, _ history: inout OutputHistory) async -> String {
         socket.send(.open(settings.name, fingerprint: settings.fingerprint))
         connection.withLock { $0 = socket }
         defer {
@@ -74,9 +79,12 @@ package final class OutputDriver: Driver {
         while !Task.isCancelled {
             PacketSocket.wait(for: [socket.descriptor], nanoseconds: OutputMachine.heartbeatInterval.nanoseconds)
             switch socket.receive() {
-            case .level(let level):
+            case .level(let level, let changedAt):
                 lastLevel.withLock { $0 = level }
-                port.emit([Sample(metric: "level", value: .flag(level), stamp: port.clock.stamp)])
+                let age: Duration? = changedAt?.duration(to: port.clock.now)
+                let now: Stamp = port.clock.stamp
+                let change: Stamp? = age.map { now.earlier(by: Microseconds(max($0.nanoseconds, 0) / 1000)) }
+                port.emit(history.reported(level, changedAt: change, now: now))
                 events(.notReadyReason(nil))
                 events(.level(level))
             case .result(let ticket, let refusal): events(.result(ticket: ticket, refusal: refusal))

@@ -36,7 +36,8 @@ enum OutputPacket {
     /// effect.
     case stop(ticket: UInt64)
 
-    case level(Bool)
+    /// `changedAt` is missing if the line has had this level since it was requested, and from earlier versions.
+    case level(Bool, changedAt: MonotonicInstant?)
     /// With a refusal, the line has not changed.
     case result(ticket: UInt64, refusal: CommandRefusal?)
     case closed(String)
@@ -48,7 +49,7 @@ enum OutputPacket {
         case .perform(let ticket, let verb, let argument, let before):
             "perform\t\(ticket)\t\(before.nanoseconds)\t\(verb)\t\(argument ?? "")"
         case .stop(let ticket): "stop\t\(ticket)"
-        case .level(let level): "level\t\(level ? 1 : 0)"
+        case .level(let level, let time): "level\t\(level ? 1 : 0)\t\(time.map { String($0.nanoseconds) } ?? "")"
         case .result(let ticket, let refusal):
             "result\t\(ticket)\t\(refusal?.description ?? "")\t\(refusal?.awaitedTime?.rawValue ?? "")"
         case .closed(let reason): "closed\t\(reason)"
@@ -65,7 +66,9 @@ enum OutputPacket {
                 ticket: ticket, verb: fields[3], argument: fields.dropFirst(4).first,
                 before: MonotonicInstant(nanoseconds: Int64(fields[2]) ?? 0))
         case ("stop", let ticket?, _): self = .stop(ticket: ticket)
-        case ("level", let level?, _): self = .level(level == 1)
+        case ("level", let level?, _):
+            let time: Int64? = fields.dropFirst(2).first.flatMap { Int64($0) }
+            self = .level(level == 1, changedAt: time.map { MonotonicInstant(nanoseconds: $0) })
         case ("result", let ticket?, _):
             let time = fields.dropFirst(3).first.flatMap(CommandRefusal.MinimumTime.init)
             self = .result(

@@ -158,7 +158,7 @@ package final class OutputServer {
         guard let level = lines[name]?.level, let client = clients.first(where: { $0.output == name }),
             client.reportedLevel != level
         else { return }
-        if client.socket.send(.level(level)) { client.reportedLevel = level }
+        if client.socket.send(.level(level, changedAt: machine.lastChange(of: name))) { client.reportedLevel = level }
     }
 
     private func abandon(_ name: String, because reason: String) {

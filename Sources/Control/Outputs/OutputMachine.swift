@@ -14,11 +14,16 @@ package struct OutputMachine: Sendable {
         let rules: OutputRules
         var level: Bool
         var since: MonotonicInstant
+        var hasChanged: Bool = false
         var pulseEnd: MonotonicInstant?
         var supervisedUntil: MonotonicInstant?
 
         mutating func set(_ new: Bool, now: MonotonicInstant) {
-            if level != new { (level, since) = (new, now) }
+            if level != new {
+                level = new
+                since = now
+                hasChanged = true
+            }
             pulseEnd = nil
         }
     }
@@ -29,6 +34,11 @@ package struct OutputMachine: Sendable {
 
     /// The level that the line must have; `nil` for an unknown output.
     package func level(of name: String) -> Bool? { outputs[name]?.level }
+
+    /// Returns when the output has taken its level; `nil` if it has had no other.
+    package func lastChange(of name: String) -> MonotonicInstant? {
+        outputs[name].flatMap { $0.hasChanged ? $0.since : nil }
+    }
 
     package var nextTick: MonotonicInstant? {
         outputs.values.reduce(nil) { $0.orEarlier($1.pulseEnd).orEarlier($1.supervisedUntil) }

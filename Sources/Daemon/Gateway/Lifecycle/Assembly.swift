@@ -262,8 +262,9 @@ struct Assembly {
                 recordRingUse()
             })
         outlets.observed = { [clock, ruleInbox, window = configuration.storage.commitWindow] readings, latest in
-            topics.announce(readings, latest: latest, commitWindow: window, at: clock.stamp)
-            ruleInbox.offer(readings)
+            let now: Stamp = clock.stamp
+            topics.announce(readings, latest: latest, commitWindow: window, at: now)
+            ruleInbox.offer(readings, boot: now.boot)
         }
         outlets.query = { [queries] in queries.deliver($0) }
         outlets.brokers = { [news] in news.offer($0) }

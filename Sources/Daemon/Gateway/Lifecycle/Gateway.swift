@@ -103,6 +103,7 @@ package final class Gateway: Sendable {
     /// gives up.
     package func run() async throws {
         await values.restore()
+        await devices.intake.restore()
         await devices.meters.restore()
         catalogue.restore()
         adjustments.restore()

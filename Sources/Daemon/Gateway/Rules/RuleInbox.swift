@@ -11,9 +11,11 @@ final class RuleInbox: Sendable {
     let inputs = Mailbox<RuleInput>(capacity: 8192, overflow: .dropOldest)
     let isOpen = Atomic(false)
 
-    func offer(_ stored: [StoredReading]) {
+    /// Rules count time from the boot. They get no reading of another, such as the end of a run in a power cut.
+    func offer(_ stored: [StoredReading], boot: BootID) {
         guard isOpen.load(ordering: .relaxed) else { return }
-        inputs.offer(contentsOf: stored.filter { !$0.reading.series.isDownsampled }.map { .stored($0.reading) })
+        let live: [StoredReading] = stored.filter { !$0.reading.series.isDownsampled && $0.reading.stamp.boot == boot }
+        inputs.offer(contentsOf: live.map { .stored($0.reading) })
     }
 
     func offer(_ reports: [SourceReport]) {
