@@ -34,6 +34,9 @@ package final class OutputDriver: Driver {
         self.events = events
     }
 
+    /// Makes a service that still runs release the former outputs. A gateway with outputs does that by connecting.
+    package static func releaseAll(socket: String) { (try? PacketSocket.connected(to: socket))?.send(.release) }
+
     /// Returns `false` if the command was not sent.
     package func perform(ticket: UInt64, verb: String, argument: String?, before: MonotonicInstant) -> Bool {
         connection.withLock {

@@ -35,6 +35,8 @@ enum OutputPacket {
     /// Off, whatever `min_on` says. The service of an earlier version ends the connection instead, which has the same
     /// effect.
     case stop(ticket: UInt64)
+    /// The gateway has started without outputs, so the service should read the configuration again.
+    case release
 
     /// `changedAt` is missing if the line has had this level since it was requested, and from earlier versions.
     case level(Bool, changedAt: MonotonicInstant?)
@@ -46,6 +48,7 @@ enum OutputPacket {
         switch self {
         case .open(let name, let fingerprint): "open\t\(fingerprint)\t\(name)"
         case .heartbeat: "heartbeat"
+        case .release: "release"
         case .perform(let ticket, let verb, let argument, let before):
             "perform\t\(ticket)\t\(before.nanoseconds)\t\(verb)\t\(argument ?? "")"
         case .stop(let ticket): "stop\t\(ticket)"
@@ -61,6 +64,7 @@ enum OutputPacket {
         switch (fields.first, fields.dropFirst().first.flatMap { UInt64($0) }, fields.count) {
         case ("open", let fingerprint?, 3): self = .open(fields[2], fingerprint: fingerprint)
         case ("heartbeat", _, _): self = .heartbeat
+        case ("release", _, _): self = .release
         case ("perform", let ticket?, 4...):
             self = .perform(
                 ticket: ticket, verb: fields[3], argument: fields.dropFirst(4).first,

@@ -99,6 +99,8 @@ package final class OutputServer {
             }
             client.output = name
             machine.heartbeat(name, now: clock.now)
+        case (.release, nil):
+            if reload()?.isEmpty == true { configure([]) }
         case (.heartbeat, let name?): machine.heartbeat(name, now: clock.now)
         case (.perform(let ticket, let verb, let argument, let before), let name?):
             do throws(CommandRefusal) {

@@ -96,6 +96,7 @@ final class ControlService: Sendable {
         commands = CommandService(gateway: gateway, link: link, audit: audit)
         localClaims = Self.localClaims(in: files)
         var targets: [String: CommandService.Target] = [:]
+        if outputs.isEmpty { OutputDriver.releaseAll(socket: configuration.outputsSocket) }
         for output in outputs {
             let driver = OutputDriver(output, socket: configuration.outputsSocket, probe: outlets.probe) { [commands] in
                 commands.receive($0, of: output.name)
