@@ -124,6 +124,7 @@ extension GatewayConfiguration {
             findings: findings, gateway: gateway.name, brokers: elements.brokers, devices: elements.devices,
             uploads: elements.uploads, cluster: cluster, hasDerivedSeries: !elements.derived.isEmpty
         ).run()
+        ContactChecks(findings: findings).run(elements)
         TopicChecks(findings: findings, configuration: self).run(elements)
         BackendChecks(findings: findings, configuration: self).run(elements)
         SiteChecks(findings: findings, configuration: self).run(elements)

@@ -82,4 +82,22 @@ private let cluster = "\n[cluster]\nlisten = '127.0.0.1:1'\n"
         ).installationAdvice
         #expect(advice.count == 2 && advice[0].contains("pull-up resistor") && advice[1].contains("as a witness"))
     }
+
+    @Test(
+        arguments: [
+            ("on_above = 0, off_below = 0", "never switches off"), ("on_above = 1, off_below = 0", "never switches on"),
+            ("on_below = 1, off_above = 1", "never switches off"), ("on_above = 0.5, off_below = 0.5", nil),
+            ("above = 1", "never begins"), ("above = 0, hysteresis = 0.5", "never ends"), ("above = 0", nil),
+            ("below = 1", nil), ("above = 5, window = '1 h', aggregate = 'starts'", nil),
+            ("above = 0, silent = '30 min'", "rests for 30 min"),
+        ] as [(String, String?)])
+    func `a rule that cannot work with a contact gets a warning`(keys: String, warning: String?) throws {
+        let rule = keys.hasPrefix("on_") ? "control = [{ device = 'pump'" : "alarm = [{ notify = []"
+        let text = """
+            device = [{ id = 'float', driver = 'gpio', line = 4 }, { id = 'pump', driver = 'gpio', line = 5, mode = 'output' }]
+            \(rule), name = 'sump', series = 'float/level', \(keys) }]
+            """
+        let notes = try loaded(text).notes.map(\.message).filter { $0.contains("float/level") }
+        #expect(notes.map { $0.contains(warning ?? "") } == (warning == nil ? [] : [true]), "\(notes)")
+    }
 }

@@ -86,6 +86,15 @@ import Testing
                 "rules.Raw = { rename = 'level' }\n" + alarm + "series = 'shed/Raw'",
                 #"matches-nothing: a rule renames Raw: use "level""#
             ),
+            (
+                alarm + "series = 'shed/door'",
+                "input-unusable: write above = 0.5 for true, or below = 0.5 for false, and no hysteresis"
+            ),
+            (
+                "[[control]]\nname = 'c'\ndevice = 'heater'\nseries = 'shed/door'\non_above = 0\noff_below = 0\n"
+                    + heater,
+                "input-unusable: write on_above = 0.5 and off_below = 0.5"
+            ),
             ("rules.Levl = { scale = 2 }", #"matches-nothing: did you mean "level"?"#),
             ("rules.'*.Temp*' = { scale = 2 }", nil),
             ("units = { Temperature = 'K' }", #"matches-nothing: did you mean "AM2301.Temperature"?"#),
@@ -104,7 +113,10 @@ import Testing
             .get()
         let stamp = Stamp(
             boot: BootID(high: 1, low: 2), uptime: Microseconds(0), wallOffset: Microseconds(0), isTrusted: true)
-        let latest = [("AM2301.Temperature", Value.number(1)), ("level", .number(2)), ("mode", .text("eco"))].map {
+        let latest = [
+            ("AM2301.Temperature", Value.number(1)), ("level", .number(2)), ("mode", .text("eco")),
+            ("door", .flag(true)),
+        ].map {
             Reading(series: Series(device: DeviceID("shed"), metric: $0), stamp: stamp, value: $1)
         }
         let found = References(configuration, latest: latest, elements: [DeviceID("shed"): "shed"])

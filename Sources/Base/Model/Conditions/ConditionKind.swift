@@ -343,7 +343,7 @@ package struct ConditionKind: Hashable, Sendable {
         remedy: "keep the [[device]] on one gateway, or move it to a site file")
     package static let inputUnusable = ConditionKind(
         "input-unusable", .warning,
-        "An alarm with a limit, or a derived series, gets strings instead of numbers; or a sum gets different quantities.",
+        "An alarm with a limit, or a derived series, gets strings instead of numbers; a sum gets different quantities; or a boolean never crosses a limit.",
         remedy: "in the rules of the device, give the metric a `map` for words, or a `unit` for digits")
     package static let retiredInUse = ConditionKind(
         "retired-in-use", .warning, "A relay depends on a retired device, whose other alarms have ended.",

@@ -29,7 +29,7 @@ extension AlarmRule {
     }
 
     /// - Parameter isActive: An active alarm lasts until the value has returned by the hysteresis.
-    func isViolated(by value: Double, isActive: Bool) -> Bool {
+    package func isViolated(by value: Double, isActive: Bool) -> Bool {
         let margin = isActive ? hysteresis : 0
         return value > (above ?? .infinity) - margin || value < (below ?? -.infinity) + margin
     }

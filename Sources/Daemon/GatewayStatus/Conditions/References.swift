@@ -17,6 +17,8 @@ package struct References {
     private let retired: [DeviceID]
     /// Series whose latest value is a text.
     private let texts: [Series: Value]
+    /// Series whose latest value is a boolean.
+    private let booleans: Set<Series>
     /// The id of the element that has made each device.
     private let elements: [DeviceID: String]
 
@@ -39,6 +41,7 @@ package struct References {
         series = latest.map(\.series).filter { !divided.contains($0.description) }
         self.heard = heard.filter { !divided.contains($0.description) }
         texts = Dictionary(latest.filter { $0.value.asNumber == nil }.map { ($0.series, $0.value) }) { $1 }
+        booleans = Set(latest.filter { [.flag(true), .flag(false)].contains($0.value) }.map(\.series))
     }
 
     /// The names that a series with `@IDENTITY` has had before.
@@ -62,7 +65,7 @@ package struct References {
         let unmatched = alarms + controls + comparedSeries + derivedInputs + filters + deviceKeys + commands + verbs
         return unmatched.conditions(.matchesNothing, limit: Self.limit, others: { "\($0) more names match nothing" }) {
             Condition(.matchesNothing, $0.subject, $0.text, remedy: $0.remedy())
-        } + unusableInputs + retiredInUse
+        } + unusableInputs + uncrossedLimits + retiredInUse
     }
 
     /// Retiring such a device is refused, but a rule may name it later.
@@ -231,6 +234,24 @@ package struct References {
             return nil
         } catch {
             return error
+        }
+    }
+
+    private var uncrossedLimits: [Condition] {
+        guard !booleans.isEmpty else { return [] }
+        /// A wide pattern may include booleans beside the numbers that it is meant for.
+        func boolean(where isMatched: (Series) -> Bool) -> Series? {
+            let matched: [Series] = series.filter(isMatched)
+            return matched.allSatisfy(booleans.contains) ? matched.first : nil
+        }
+        let ofAlarms: [BooleanLimitFault] = configuration.monitoring.alarms.compactMap { alarm in
+            boolean(where: alarm.matches).flatMap(alarm.fault(withBoolean:))
+        }
+        let ofControls: [BooleanLimitFault] = configuration.monitoring.controls.compactMap { control in
+            boolean { $0.description == control.series }.flatMap(control.fault(withBoolean:))
+        }
+        return (ofAlarms + ofControls).conditions(.inputUnusable, others: { "\($0) more limits are never crossed" }) {
+            Condition(.inputUnusable, $0.subject, $0.text, remedy: $0.remedy)
         }
     }
 
