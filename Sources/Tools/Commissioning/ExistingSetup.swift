@@ -48,11 +48,7 @@ package struct ExistingSetup: Sendable {
         }
         if configuration.brokers.count == 1, !plan.newBrokers.isEmpty { nameOnlyBroker(in: &file) }
         guard let name = plan.gateway, name != configuration.gateway.name else { return file.text }
-        guard let position = file.positions(of: "gateway").first else {
-            return file.text + "\n[gateway]\nname = \(TOMLText.quoted(name))\n"
-        }
-        file.tables[position].set("name", to: TOMLText.quoted(name))
-        return file.text
+        return file.text(namingGateway: name)
     }
 
     /// Elements may omit `broker` only while there is one.
@@ -68,5 +64,17 @@ package struct ExistingSetup: Sendable {
                 file.tables[position].set("broker", to: TOMLText.quoted(configuration.brokers[0].name))
             }
         }
+    }
+}
+
+extension ConfigurationText {
+    /// Returns the text with this `name` in `[gateway]`. It is invalid if the file has that table in another form.
+    func text(namingGateway name: String) -> String {
+        guard let position: Int = positions(of: "gateway").first else {
+            return text + "\n[gateway]\nname = \(TOMLText.quoted(name))\n"
+        }
+        var file: ConfigurationText = self
+        file.tables[position].set("name", to: TOMLText.quoted(name))
+        return file.text
     }
 }

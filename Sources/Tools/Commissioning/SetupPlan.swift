@@ -1,4 +1,5 @@
 import Devices
+import Drivers
 package import GPIOLines
 import Model
 package import Settings
@@ -63,7 +64,17 @@ package struct SetupPlan: Sendable {
     /// The configuration that gets these parts; `nil` for a new one. ``brokers`` may name those that it has.
     package var existing: ExistingSetup?
 
+    /// It is `true` if the board gets a `system` device.
+    private var recordsHealth: Bool = false
+
     package init() {}
+
+    /// Completes the plan of a new file. It records the name, as cloud-init may change the host name at any boot. A
+    /// Raspberry Pi also records its health, as its journal does not outlast the reboot that undervoltage has caused.
+    package mutating func describeNewBoard(detectsUndervoltage: Bool = boardDetectsUndervoltage()) {
+        gateway = gateway ?? Paths.hostName
+        recordsHealth = detectsUndervoltage
+    }
 
     /// Names each broker after its host, and the one on this machine `local`.
     ///
@@ -115,6 +126,7 @@ extension SetupPlan {
             }
         }
         for line in lines { text += Self.section(line) }
+        if recordsHealth { text += healthDevice }
         if let upload {
             let taken = existing?.configuration.uploads.map(\.name) ?? []
             let name = (["cloud"] + (2...taken.count + 2).map { "cloud-\($0)" }).first { !taken.contains($0) }
@@ -128,6 +140,12 @@ extension SetupPlan {
             text += "key_file = \(TOMLText.quoted(cluster.keyFile))\n"
         }
         return text
+    }
+
+    /// The device is named after its gateway, so that it clashes with no sensor and no entry of a site file.
+    private var healthDevice: String {
+        Self.section("[[device]]", [("id", "board-\(gateway ?? Paths.hostName)"), ("driver", "system")])
+            + "rules.temperature = { rename = \"cpu\" }   # Alarms on */temperature are not meant for the processor.\n"
     }
 
     private static func section(_ header: String, _ members: [(key: String, value: String?)]) -> String {

@@ -58,6 +58,13 @@ import Testing
         #expect(lines.isSuperset(of: Self.own.split(separator: "\n")))
     }
 
+    @Test(arguments: [false, true]) func `a new file records the host name, and a Pi's health`(isPi: Bool) throws {
+        var plan = SetupPlan()
+        plan.describeNewBoard(detectsUndervoltage: isPi)
+        #expect(plan.text.contains("[gateway]\nname = \"\(Paths.hostName)\"\n"))
+        #expect(try load(plan.text).devices.map(\.id) == (isPi ? ["board-" + Paths.hostName] : []))
+    }
+
     @Test func `a broker with discovery gets no devices, as they might read its topics again`() throws {
         let text = Self.own + "\n[[device]]\nid = 'z-{device}'\ndriver = 'mqtt'\ndiscover = 'zigbee2mqtt'\n"
         var proposal = DeviceProposal(

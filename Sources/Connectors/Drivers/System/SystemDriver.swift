@@ -26,7 +26,7 @@ struct SystemDriver: LocalDriver {
         }
     }
 
-    private static func supplyAlarm(root: String) -> String? {
+    fileprivate static func supplyAlarm(root: String) -> String? {
         files(matching: root + "/sys/class/hwmon/*").first { words(in: $0 + "/name") == ["rpi_volt"] }.map {
             $0 + "/in0_lcrit_alarm"
         }
@@ -54,3 +54,6 @@ struct SystemDriver: LocalDriver {
         return decoded
     }
 }
+
+/// Returns `true` if a `system` device on this board has the metric `undervoltage`, as on a Raspberry Pi.
+package func boardDetectsUndervoltage() -> Bool { SystemDriver.supplyAlarm(root: "") != nil }

@@ -36,6 +36,7 @@ struct BoardSetup {
         existing = force ? nil : try ExistingSetup(path: path)
         plan = try settings.plan()
         plan.existing = existing
+        if existing == nil { plan.describeNewBoard() }
         if opensBroker, let obstacle { throw Failure(.usage, "the broker is not changed: " + obstacle) }
         let folder = Paths.folder(of: absolutePath(path))
         if let file = plan.cluster?.keyFile {

@@ -24,10 +24,11 @@ package struct SiteBoard {
         try file.checkReplaceable(force: true)
         var plan = SetupPlan()
         plan.gateway = name
+        plan.describeNewBoard()
         let keepsFile = !force && file.hasSettings
         var text = keepsFile ? try File.readText(path, limit: LastConfiguration.limit) : plan.text
         if keepsFile, let name, try Self.load(text, path).gateway.name != name {
-            text += "\n[gateway]\nname = \(TOMLText.quoted(name))\n"
+            text = ConfigurationText(text).text(namingGateway: name)
             guard (try? Self.load(text, path)) != nil else {
                 throw Failure(.usage, "\(path) has [gateway]: set `name` there, or replace the file with --force")
             }
