@@ -52,7 +52,28 @@ import Testing
         #expect(try await figures(meter([100, 0, 1, 31, 61, 91, 121, 151, 152])).last == 152)
     }
 
-    @Test(arguments: [([40_000, 40_003, 0, 3], 6), ([65_533, 65_535, 2, 3], 6)] as [([Double], Double)])
+    @Test(arguments: [[2000, 0, 1, 2, 302, 602, 902, 903], [50_000, 0, 0, 300, 600, 900, 903]] as [[Double]])
+    func `a flow beyond all history counts after an exchange`(values: [Double]) async throws {
+        #expect(try await figures(meter(values)).last == 903)
+    }
+
+    @Test func `a busy hour after a reset counts, also if a quiet one lies on each side`() async throws {
+        #expect(try await figures(meter([1000, 1000.25, 3, 3.25])).last == 3.5)
+    }
+
+    @Test func `a further session counts at any hour`() async throws {
+        var values: [(Int64, Double)] = []
+        for number: Int64 in 0..<5 {
+            values += zip(Int64(7)..., [0.0, 7, 14, 20]).map { (number * 24 + $0, $1) }
+        }
+        values += [(109, 6), (113, 3), (114, 8)]
+        let all = series("box/session_energy", unit: "kWh", values.map { ($0 * hour + minute, $1) })
+        #expect(try await figures(all, SeriesTraits(kind: .resettingCounter), since: 4 * day).last == 34)
+    }
+
+    @Test(
+        arguments: [([40_000, 40_003, 0, 3], 6), ([65_436, 2, 3], 103), ([65_533, 65_535, 2, 3], 6)]
+            as [([Double], Double)])
     func `a reset far from the rollover is no rollover`(values: [Double], use: Double) async throws {
         var traits = SeriesTraits()
         traits.rollover = 65_536

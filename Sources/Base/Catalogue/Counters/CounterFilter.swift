@@ -189,10 +189,10 @@ package struct CounterFilter: Sendable {
         if !isTurning, !departures.contains(where: { $0.mayEnd(from: last, to: mark) }), isSteady(mark, after: last) {
             return count(mark.value - last.value, to: mark, after: last)
         }
-        let isInDip: Bool = kind != .netCounter && departures.contains { $0.isDip(at: last) && $0.isDip(at: mark) }
+        let mayJumpBack: Bool = kind != .netCounter && departures.contains { $0.mayJumpBack(from: last, to: mark) }
         let step = CounterStep(
             kind: kind, rollover: rollover, last: last, mark: mark, next: next, lastRate: lastRate,
-            allowance: allowance(from: last, to: mark), isInDip: isInDip,
+            allowance: allowance(from: last, to: mark), mayJumpBack: mayJumpBack,
             resetTime: resetTime(before: mark), totalBeforeReset: totalBeforeReset)
         let verdict = step.verdict
         let departure = isExchange ? nil : departure(endedBy: step)

@@ -28,8 +28,8 @@ struct CounterStep {
     /// The last step that was use, for each hour that it took; 0 if there is none.
     let lastRate: Double
     let allowance: Allowance
-    /// `true` if it ends below a total from which the counter has fallen within the horizon.
-    let isInDip: Bool
+    /// See ``Departure/mayJumpBack(from:to:)``.
+    let mayJumpBack: Bool
     /// Only a resetting counter has these two.
     let resetTime: ResetTime?
     let totalBeforeReset: Double?
@@ -61,7 +61,7 @@ struct CounterStep {
     // MARK: Use
 
     private var verdictOnUse: Verdict {
-        if isInDip, size > allowance.impossible { return .leap }
+        if mayJumpBack, size > allowance.impossible { return .leap }
         guard size.magnitude > allowance.unusual, !isPartOfBurst else { return .counted(size, nil) }
         // A new net meter begins at zero.
         if kind == .netCounter, mark.value.magnitude <= allowance.afterReset { return .leap }
@@ -85,8 +85,10 @@ struct CounterStep {
     /// `false` if a reset explains the step, and the meter would have had to count far more than usual to roll over.
     private func isRollover(at limit: Double) -> Bool {
         let usual: Double = max(allowance.unusual, Allowance.tolerance * max(nextRise, lastRate * allowance.hours))
+        let isNearLimit: Bool = !Departure.isShare(limit - last.value, of: limit)
         let isReset: Bool =
-            limit + size > usual && mark.value <= max(allowance.ordinary, Allowance.tolerance * nextRise)
+            limit + size > max(usual, isNearLimit ? allowance.impossible : 0)
+            && mark.value <= max(allowance.ordinary, Allowance.tolerance * nextRise)
         return -size > limit / 2 && (allowance.usualRate == 0 || !isReset)
     }
 
@@ -94,9 +96,10 @@ struct CounterStep {
 
     /// The highest value to which the meter can have counted since a reset.
     private var reachFromZero: Double {
-        // Two readings in successive hours are seldom an hour apart.
-        let isClose: Bool = allowance.hasHistory && allowance.hours == 1
-        let byTime: Double = isClose ? max(allowance.usualRate, allowance.smallUse) : allowance.afterReset
+        // A young plug may fall back to its total of midnight, which is the use of only a few hours.
+        let mayBeEarlierTotal: Bool =
+            allowance.hasHistory && allowance.hours == 1 && Departure.isShare(mark.value, of: last.value)
+        let byTime: Double = mayBeEarlierTotal ? max(allowance.usualRate, allowance.smallUse) : allowance.afterReset
         return max(byTime, Allowance.tolerance * max(min(nextRise, allowance.unusual), lastRate))
     }
 
@@ -117,8 +120,10 @@ struct CounterStep {
         }
         // A small fall between two close readings is jitter, also at midnight.
         let isDue = resetTime.isDue(from: last.lastHour, to: mark.firstHour) || resetTime.hours.isEmpty
+        // A session may begin at any hour.
+        if mark.value < -size, isDue || !resetTime.isDaily { return true }
         return isAtReset && -size > lastRate
-            || isDue && (mark.value < -size || allowance.hours > 1 || mark.value <= Allowance.tolerance * lastRate)
+            || isDue && (allowance.hours > 1 || mark.value <= Allowance.tolerance * lastRate)
     }
 
     /// The first reading of a day exceeds yesterday's total, as when it pours at midnight after a day of drizzle.
@@ -167,7 +172,10 @@ struct CounterStep {
         let isSameDay = !isResetNext && (isBrief || !resetTime.hours.isEmpty)
         guard size >= 0 else {
             // A daily total does not begin again twice in a day, so this value is a part of one fall.
-            if next.value < mark.value, !resetTime.hours.isEmpty, next.firstHour - last.lastHour < 23 { return true }
+            if next.value < mark.value, resetTime.isDaily, !resetTime.hours.isEmpty, next.firstHour - last.lastHour < 23
+            {
+                return true
+            }
             guard isBrief || !resetTime.hours.isEmpty,
                 !resetTime.isDue(from: last.lastHour, to: next.firstHour, margin: 0)
             else { return false }

@@ -30,6 +30,14 @@ struct Departure: Sendable {
     func isOpen(at mark: CounterMark) -> Bool { mark.row - first.row <= MeterHistory.length }
     func isDip(at mark: CounterMark) -> Bool { max(first.value, mark.value) < origin.value && isOpen(at: mark) }
 
+    /// Returns `true` if a step may be one of several jumps back. It is not if the dial has counted since its fall.
+    func mayJumpBack(from last: CounterMark, to mark: CounterMark) -> Bool {
+        isDip(at: last) && isDip(at: mark) && laterUse == 0 && Self.isShare(mark.value - last.value, of: origin.value)
+    }
+
+    /// Returns `true` if an amount is a considerable part of a meter's total, which an hour's use seldom is.
+    static func isShare(_ amount: Double, of total: Double) -> Bool { amount > total / 20 }
+
     /// Returns `true` if a step may lead back although it is as small as usual.
     func mayEnd(from last: CounterMark, to mark: CounterMark) -> Bool {
         kind == .resettingCounter && isDip(at: last) && mark.value >= origin.value

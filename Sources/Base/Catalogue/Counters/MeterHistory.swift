@@ -44,7 +44,9 @@ struct MeterHistory: Sendable {
         let rate = (value - last.value) / Double(hour - last.hour)
         // A huge step up from below an earlier total is the end of a dropout.
         if kind == .counter, rate > burstRate ?? .infinity,
-            rows.suffix(Self.length).contains(where: { $0.value > last.value })
+            rows.suffix(Self.length).contains(where: {
+                $0.value > last.value && Departure.isShare(value - last.value, of: $0.value)
+            })
         {
             return 0
         }
