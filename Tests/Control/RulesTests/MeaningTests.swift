@@ -112,7 +112,10 @@ import Testing
     }
 
     @Test(
-        arguments: [([504, 2, 4], [506, 2, 4]), ([504, 499, 508], [504, 499, 503, 508])] as [([Double], [Double])])
+        arguments: [
+            ([504, 2, 4], [506, 2, 4]), ([504, 499, 508], [504, 499, 503, 508]),
+            ([504, 499, 500, 508], [504, 499, 500, 503, 508]),
+        ] as [([Double], [Double])])
     func `a sum keeps the use of an input that is reset or returns`(values: [Double], stored: [Double]) {
         var all = DerivedSeries(name: "all", function: .sum, inputs: ["air/t"])
         all.interval = .seconds(5)

@@ -9,15 +9,15 @@ struct InputFalls: Sendable {
         var unit: String?
         /// A smaller fall is jitter.
         var lastRise: Double = 0
-        /// The total before a fall, until the next change shows whether that was a misreading.
-        var peak: Double?
+        /// The total as it would be without the last fall, until the next changes show whether that was a misreading.
+        var dip: (peak: Double, changesLeft: Int)?
 
         /// Returns `nil` for an incompatible unit.
         func converted(to unit: String?) -> Input? {
             UnitConversion(from: self.unit, to: unit).map { conversion in
                 Input(
                     value: conversion(value), unit: unit, lastRise: conversion(lastRise),
-                    peak: peak.map { conversion($0) })
+                    dip: dip.map { (conversion($0.peak), $0.changesLeft) })
             }
         }
 
@@ -25,15 +25,21 @@ struct InputFalls: Sendable {
         mutating func advance(to next: Double, isCounter: () -> Bool) -> Double {
             let last: Double = exchange(&value, with: next)
             guard next != last else { return next }
-            if let peak: Double = peak.take(), next >= peak { return last + next - peak }
+            if let (peak, changesLeft) = dip.take() {
+                if next >= peak { return last + next - peak }
+                if changesLeft > 1 { dip = (peak + next - last, changesLeft - 1) }
+            }
             if next > last { lastRise = next - last }
             guard last - next > lastRise, isCounter() else { return next }
             // After a reset, the new value is use.
             let use: Double = next < last / 2 && next <= 4 * lastRise ? max(next, 0) : 0
-            peak = last + use
+            dip = (last + use, InputFalls.longestDip)
             return last + use
         }
     }
+
+    /// A fall is real if the input has not returned within so many changes.
+    private static let longestDip: Int = 3
 
     private var inputs: [String: Input] = [:]
 
