@@ -34,7 +34,8 @@ def run_in_guest(test: Callable[[], None]) -> None:
     support = pathlib.Path(__file__).resolve().parent
     script, program = map(os.path.abspath, sys.argv[:2])
     with tempfile.TemporaryDirectory() as folder:
-        python = ["/usr/bin/env", f"PYTHONPATH={support}", sys.executable, "-Bu"]
+        seeds = [f"{name}={value}" for name, value in os.environ.items() if name.endswith("_SEED")]
+        python = ["/usr/bin/env", f"PYTHONPATH={support}", *seeds, sys.executable, "-Bu"]
         command = [str(support.parents[1] / "Lab/run-in-guest.sh"), folder, *python, script, program, "--in-guest"]
         code = subprocess.call(command, env={**os.environ, "COVEY_LAB_TIMEOUT": "540"})
         print(pathlib.Path(folder, "output").read_text())
