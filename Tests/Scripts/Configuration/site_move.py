@@ -22,7 +22,7 @@ OWN = """
     """
 north, south = (
     Gateway(name, f'[cluster]\nlisten = "127.0.0.1:{port}"\nseeds = ["127.0.0.1:{ports[0]}"]\n{own}')
-    for name, port, own in zip(["north", "south"], ports, [OWN, ""])
+    for name, port, own in zip(["north", "south"], ports, [OWN, ""], strict=True)
 )
 
 
