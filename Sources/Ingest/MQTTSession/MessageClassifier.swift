@@ -34,7 +34,7 @@ package struct MessageClassifier: Sendable {
         package let isFurtherCopy: Bool
         /// The broker queued it while the gateway was offline, or sends it again with another message id.
         package let isQueued: Bool
-        /// The broker has used message ids again within the session, at this connection's beginning or since.
+        /// The broker may have given this message an id that another one has had within the session.
         package let hasRestartedID: Bool
     }
 
@@ -54,6 +54,12 @@ package struct MessageClassifier: Sendable {
     /// The highest id of this connection; `nil` once an id has not grown. HiveMQ uses each id again as soon as its
     /// message is acknowledged.
     private var highestID: UInt16? = 0
+    /// When the broker last sent or got something; `nil` once it has been silent for ``longestStall``.
+    private var activeAt: MonotonicInstant?
+
+    /// After a longer silence, the queue is over even on a poor link. A broker that has lost its power gives the next
+    /// ids a second time, so a door that opens again would look like a replay.
+    private static let longestStall: Duration = .seconds(5)
 
     /// `receiveMaximum`: how many messages a broker can have unacknowledged, and so resend. `held`: filters that
     /// earlier links of this client have requested.
@@ -70,6 +76,7 @@ package struct MessageClassifier: Sendable {
         awaitsFirst = true
         hasRestartedIDs = false
         highestID = 0
+        activeAt = now
         watch.connected(sessionPresent: true)
         backlog.connected(sessionPresent: true, away: away, now: now)
     }
@@ -84,6 +91,7 @@ package struct MessageClassifier: Sendable {
             overlaps.expectCopies(for: filters)
             backlog.connected(sessionPresent: false, away: nil, now: now)
         }
+        noteActivity(now)
         setFilters(filters)
     }
 
@@ -134,17 +142,24 @@ package struct MessageClassifier: Sendable {
                 unstored[packet.messageID] = true
             }
         }
+        if let activeAt, activeAt.duration(to: now) > Self.longestStall { self.activeAt = nil }
+        noteActivity(now)
         let isFurtherCopy = !packet.identifiers.isEmpty && !overlaps.admit(packet)
         return Kind(
             isResent: isRedelivery || (isResent && hasRestartedIDs), wasInFlight: isResent, isRedelivery: isRedelivery,
             isFurtherCopy: isFurtherCopy,
             isQueued: backlog.isQueued(qos: packet.qos, now: now, roundTrip: roundTrip)
                 || (isResent && hasRestartedIDs),
-            hasRestartedID: hasRestartedIDs || highestID == nil)
+            hasRestartedID: hasRestartedIDs || highestID == nil || activeAt == nil)
     }
 
     /// Call it before ``classify(_:now:roundTrip:)`` if the link did not have to wait for the message.
-    package mutating func foundWaiting(now: MonotonicInstant) { backlog.foundWaiting(now: now) }
+    package mutating func foundWaiting(now: MonotonicInstant) {
+        backlog.foundWaiting(now: now)
+        noteActivity(now)
+    }
+
+    private mutating func noteActivity(_ now: MonotonicInstant) { if activeAt != nil { activeAt = now } }
 
     /// A message with QoS 1 was passed on for storage, and may be durable from now on.
     package mutating func handedOver(messageID: UInt16) { unstored[messageID] = false }
@@ -153,5 +168,6 @@ package struct MessageClassifier: Sendable {
     package mutating func acknowledged(now: MonotonicInstant) {
         hasAcknowledged = true
         backlog.acknowledged(now: now)
+        noteActivity(now)
     }
 }

@@ -52,4 +52,21 @@ struct StoredMessagesTests {
             hasRestartedID: kinds[2].hasRestartedID, hash: { 7 })
         #expect(messages.isEmpty == (next == 1))
     }
+
+    @Test("are searched after a stall of the link, but not after a long silence", arguments: [(2, true), (25, false)])
+    func silence(seconds: Int, isSearched: Bool) {
+        var classifier = MessageClassifier(clientID: "covey", receiveMaximum: 10)
+        let start = MonotonicInstant(nanoseconds: 0)
+        classifier.connecting(away: nil, now: start)
+        classifier.connected(sessionPresent: true, filters: [], now: start)
+        var messages = StoredMessages()
+        for id: UInt16 in 2...4 {
+            let packet = MessageClassifier.Packet(topic: "a", messageID: id, qos: 1, isRetained: false, identifiers: [])
+            let kind = classifier.classify(packet, now: start.advanced(by: .seconds(seconds))) { .zero }
+            messages.add(
+                at: Int(id), messageID: id, qos: 1, isRedelivery: false, isQueued: kind.isQueued,
+                hasRestartedID: kind.hasRestartedID, hash: { 7 })
+        }
+        #expect(messages.isEmpty != isSearched)
+    }
 }
