@@ -152,6 +152,15 @@ import Testing
         #expect(rules.switchings == ["1 heater on", "71 heater off"])
     }
 
+    @Test func `a wired sensor stays one series when its running board becomes a site`() throws {
+        var rules = try heating()
+        rules.ring.latest = []
+        rules.reload { $0.isOfSite = { $0.rawValue != "air" } }
+        rules.shareRelays(restarts: false)
+        rules.run(30, at: 10)
+        #expect(rules.switchings == ["1 heater on"])
+    }
+
     @Test func `a trip holds when its board becomes a site`() throws {
         var rules = try heating()
         rules.step(.relay("heater", .tripped("overtemp")))

@@ -120,7 +120,7 @@ struct LoneRules {
     }
 
     /// The gateway restarts as the first of a site, whose relays its peers may reach too.
-    mutating func shareRelays() {
+    mutating func shareRelays(restarts: Bool = true) {
         set.isSite = true
         set.relays = set.relays.map { own in
             var relay = Relay(own.device, isShared: true, safeLevel: own.safeLevel, timeout: own.timeout)
@@ -128,7 +128,7 @@ struct LoneRules {
             relay.address = own.address
             return relay
         }
-        restart()
+        if restarts { restart() } else { step(.rules(set, ring)) }
     }
 
     /// The gateway has a peer from now on, which never answers.

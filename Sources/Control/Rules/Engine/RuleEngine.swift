@@ -200,6 +200,7 @@ package struct RuleEngine: Sendable {
         step.devicesWithOwnSwitched = RelaySeries.devicesWithOwnMetric(in: ring, step)
         relays.setRules(after: old, &step)
         derivation.setRules(values, step)
+        if new.isSite, !old.isSite { values.assignBoards { [name] in new.isOfSite($0) ? nil : name } }
         values.inherit(new.replacedInputs(after: old))
         values.keepSeries { $0.board == nil || new.exists($0) }
         forgetUnreadValues(step.rules)

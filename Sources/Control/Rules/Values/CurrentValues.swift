@@ -217,6 +217,19 @@ struct CurrentValues: Sendable {
         body(&entries[name, default: []][place])
     }
 
+    /// Gives the series that have no board to the one that `board` returns, as a gateway without a site names none.
+    mutating func assignBoards(_ board: (DeviceID) -> String?) {
+        entries = entries.mapValues { boards in
+            boards.map { entry in
+                guard let old: SiteSeries = entry.newest?.source, old.board == nil else { return entry }
+                let source: SiteSeries = SiteSeries(old.series, board: board(old.series.device))
+                var moved: Entry = entry
+                for part in [\Entry.dated, \.confirmation, \.undated, \.kept] { moved[keyPath: part]?.source = source }
+                return moved
+            }
+        }
+    }
+
     /// Forgets the series that fail this test, with their health.
     mutating func keepSeries(where isKept: (SiteSeries) -> Bool) {
         entries = entries.compactMapValues { boards in

@@ -56,7 +56,7 @@ struct Observation: Sendable {
         case ring
     }
 
-    let source: SiteSeries
+    var source: SiteSeries
     let value: Value
     /// On the clock of the engine's `now`.
     var time: Duration
