@@ -21,7 +21,7 @@ package struct PulseMeter: Sendable {
 /// | a configured meter has | it continues with |
 /// |---|---|
 /// | the id of a record | that record's pulses |
-/// | the line of a meter that the same edit has removed | that meter's pulses |
+/// | the line and the unit of a meter that the same edit has removed | that meter's pulses |
 /// | stored readings, as after an upgrade | the pulses that give its last total with its present rule |
 package struct PulseTable: Sendable {
     /// So many removed meters can return with their pulses. Further ones return with their totals.
@@ -75,7 +75,11 @@ package struct PulseTable: Sendable {
         for meter in meters {
             let dial: PulseRecord.Dial = PulseRecord.Dial(of: meter)
             var earlier: PulseRecord? = place(of: meter.device).map { records[$0] }
-            if earlier == nil, let renamed: Int = removed.firstIndex(where: { $0.line == meter.line }) {
+            if earlier == nil,
+                let renamed: Int = removed.firstIndex(where: {
+                    $0.line == meter.line && $0.dial.series.unit == dial.series.unit
+                })
+            {
                 earlier = removed.remove(at: renamed)
             }
             if let earlier, earlier.dial != dial { edited.append(meter.device) }
@@ -89,6 +93,9 @@ package struct PulseTable: Sendable {
         records = configured + removed.prefix(Self.removedLimit)
         return edited
     }
+
+    /// Records that this process makes no further reading.
+    package mutating func finish() { for place in records.indices { records[place].isFinal = true } }
 
     private func place(of device: DeviceID) -> Int? { records.firstIndex { $0.dial.series.device == device } }
 
