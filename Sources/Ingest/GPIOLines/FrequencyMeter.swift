@@ -1,21 +1,11 @@
-/// The rate that was stored last, before the line was requested again.
-package struct StoredRate: Sendable {
-    let hertz: Double
-    /// Nanoseconds since its reading; `nil` if the clocks do not tell.
-    let age: Int64?
-
-    package init(hertz: Double, age: Int64?) {
-        self.hertz = hertz
-        self.age = age
-    }
-}
-
 /// Measures the frequency for each interval. It divides whole periods by the time between their edges instead of
 /// counting edges per interval. So one second is enough to distinguish 50.2 Hz from 50 Hz, and a meter with a pulse
 /// every minute has a steady rate. Pure.
 struct FrequencyMeter {
     /// After so many periods without an edge, the source has stopped.
     private static let missedPeriods = 3.0
+    /// Seconds. A slower source counts as stopped after a restart, as rules have no value for up to two periods.
+    private static let longestResumedPeriod: Double = 240
 
     private var edges = 0
     private var first: Int64 = 0
@@ -25,16 +15,12 @@ struct FrequencyMeter {
     /// The last result, in edges per second.
     private var rate = 0.0
 
-    /// Continues with an earlier rate, as if its last edge were at `now`. Returns `true` if the rate would still hold
-    /// even without any edge in the `age` nanoseconds since its measurement.
-    mutating func resume(rate earlier: Double, age: Int64?, at now: Int64) -> Bool {
+    /// Continues with an earlier rate, in edges per second. A steady source has an edge within one period, so half of
+    /// the usual time is enough to find that it has stopped.
+    mutating func resume(rate earlier: Double, at now: Int64) {
+        guard earlier >= 1 / Self.longestResumedPeriod else { return }
         rate = earlier
-        last = now
-        return age.map(holds) ?? false
-    }
-
-    private func holds(after nanoseconds: Int64) -> Bool {
-        rate > 0 && Double(nanoseconds) / 1e9 * rate < Self.missedPeriods
+        last = now - Int64(Self.missedPeriods / 2 / earlier * 1e9)
     }
 
     mutating func edge(at nanoseconds: Int64) {
@@ -55,7 +41,7 @@ struct FrequencyMeter {
     mutating func endInterval(at now: Int64) -> Double? {
         let count = exchange(&edges, with: 0)
         guard count > 0 else {
-            if holds(after: now - last) { return nil }
+            if rate > 0, Double(now - last) / 1e9 * rate < Self.missedPeriods { return nil }
             rate = 0
             return 0
         }

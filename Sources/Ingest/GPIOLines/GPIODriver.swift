@@ -89,9 +89,7 @@ package final class GPIODriver: Driver {
             LineMachine.Plan(settings, isDebouncedByKernel: line.isDebouncedByKernel),
             level: level, from: from, until: clock.now.nanoseconds, settlingTime: settings.settlingTime.nanoseconds,
             count: before.count, isResumed: before.hasRun)
-        if let lastRate, let hertz: Double = lastRate.value.asNumber {
-            machine.resume(from: StoredRate(hertz: hertz, age: Self.age(of: lastRate.stamp, at: clock.stamp)))
-        }
+        if let hertz: Double = lastRate?.value.asNumber { machine.resume(hertz: hertz) }
 
         while !Task.isCancelled {
             deliver(&machine, missedBefore: before.missed, to: port)
@@ -107,15 +105,6 @@ package final class GPIODriver: Driver {
         try line.drain(into: &machine)
         machine.finish(at: now)
         deliver(&machine, missedBefore: before.missed, to: port)
-    }
-
-    /// Returns nanoseconds; `nil` if the clocks cannot be compared.
-    private static func age(of stamp: Stamp, at now: Stamp) -> Int64? {
-        guard stamp.isEarlier(than: now) else { return nil }
-        if stamp.boot == now.boot {
-            return Duration.microseconds(now.uptime.rawValue - stamp.uptime.rawValue).nanoseconds
-        }
-        return Duration.milliseconds(now.wall.rawValue - stamp.wall.rawValue).nanoseconds
     }
 
     private func deliver(_ machine: inout LineMachine, missedBefore: UInt64, to port: DriverPort) {

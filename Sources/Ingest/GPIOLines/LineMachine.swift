@@ -55,8 +55,6 @@ package struct LineMachine: Sendable {
     private var hasUnreportedMisses: Bool
     private var reportedCount: UInt64?
     private var reportedZero = false
-    /// A stored rate that still holds, in hertz. It is repeated if the first interval measures none.
-    private var resumedFrequency: Double?
     private var intervalStart: Int64
     private var nextLevelRead: Int64
     private var lastContent: LineReading.Content?
@@ -117,10 +115,8 @@ package struct LineMachine: Sendable {
 
 extension LineMachine {
     /// Continues a frequency, so that a restart between two pulses does not read 0. Call it before the first edge.
-    package mutating func resume(from stored: StoredRate) {
-        guard stored.hertz > 0 else { return }
-        let rate: Double = plan.wanted == .both ? stored.hertz * 2 : stored.hertz
-        if meter.resume(rate: rate, age: stored.age, at: intervalStart) { resumedFrequency = stored.hertz }
+    package mutating func resume(hertz: Double) {
+        meter.resume(rate: plan.wanted == .both ? hertz * 2 : hertz, at: intervalStart)
     }
 
     package mutating func edge(_ edge: EdgeEvent) {
@@ -216,12 +212,7 @@ extension LineMachine {
 
     private mutating func report(at now: Int64) {
         if plan.mode == .count { return reportCount(at: now) }
-        let resumed: Double? = resumedFrequency.take()
-        guard let edges = meter.endInterval(at: now) else {
-            guard let resumed else { return }
-            hasUnreportedMisses = true
-            return append(.frequency(resumed), at: now)
-        }
+        guard let edges = meter.endInterval(at: now) else { return }
         let frequency = plan.wanted == .both ? edges / 2 : edges
         if frequency == 0, reportedZero, !hasUnreportedMisses { return }
         reportedZero = frequency == 0

@@ -149,24 +149,20 @@ struct FrequencyTests {
         #expect(hertz(bench) == [0, 0.2, 0.2, 0.2, 0.2, 0])
     }
 
-    @Test(arguments: [(at(4000), [0.2, 0.25]), (at(60_000), [0.25]), (nil, [0.25])] as [(Int64?, [Double])])
-    func `a restart between two pulses stores no zero, and repeats only a rate that still holds`(
-        age: Int64?, stored: [Double]
-    ) {
+    @Test func `a restart between two pulses stores nothing until a period is known`() {
         var bench = LineBench(mode: .frequency)
-        bench.machine.resume(from: StoredRate(hertz: 0.2, age: age))
+        bench.machine.resume(hertz: 0.2)
         for second in 0..<10 {
             if second % 4 == 3 { bench.rise(Double(second) * 1000 + 100) }
             bench.tick(Double(second + 1) * 1000)
         }
-        #expect(hertz(bench) == stored)
-        #expect(bench.readings.map(\.quality) == [.edgesMissed, .good].suffix(stored.count))
+        #expect(hertz(bench) == [0.25])
     }
 
-    @Test(arguments: [(50.0, 1000.0), (0.25, 12_000), (0, 1000)])
-    func `a source that has stopped during a restart reads zero after three periods`(rate: Double, time: Double) {
+    @Test(arguments: [(50.0, 1000.0), (0.25, 6000), (0.001, 1000), (0, 1000)])
+    func `a source that has stopped during a restart reads zero once a pulse is overdue`(rate: Double, time: Double) {
         var bench = LineBench(mode: .frequency)
-        bench.machine.resume(from: StoredRate(hertz: rate, age: nil))
+        bench.machine.resume(hertz: rate)
         for second in 1...20 { bench.tick(Double(second) * 1000) }
         #expect(bench.readings == [LineReading(.frequency(0), quality: .good, nanoseconds: at(time))])
     }
