@@ -31,7 +31,7 @@ package struct LineMachine: Sendable {
 
     /// The level of a line that has just been requested, and may still be charging through its pull resistor.
     private struct FirstLevel: Sendable {
-        var level: Bool
+        let level: Bool
         let readAt: Int64
         let dueAt: Int64
     }
@@ -175,22 +175,22 @@ extension LineMachine {
     /// Makes the first reading when the settling time is over.
     private mutating func reportFirstLevel(at now: Int64) {
         guard let first: FirstLevel = firstLevel, first.dueAt <= now else { return }
+        let change: Debouncer.Change? = debouncer?.stableChange(at: first.dueAt)
+        begin(with: change?.level ?? first.level, at: change?.nanoseconds ?? first.readAt)
+    }
+
+    private mutating func begin(with level: Bool, at now: Int64) {
         firstLevel = nil
-        let level: Bool = debouncer?.stableChange(at: first.dueAt)?.level ?? first.level
-        // The next change may be dated within the settling time, and this reading must come before it.
         switch plan.mode {
-        case .level: append(.level(level), at: first.readAt)
-        case .count: reportCount(at: first.readAt)
+        case .level: append(.level(level), at: now)
+        case .count: reportCount(at: now)
         case .frequency: break
         }
     }
 
     /// Processes a debounced change of the level.
     private mutating func accept(_ level: Bool, at now: Int64) {
-        guard firstLevel == nil else {
-            firstLevel?.level = level
-            return
-        }
+        guard firstLevel == nil else { return begin(with: level, at: now) }
         guard isWanted(level) else { return }
         switch plan.mode {
         case .level: append(.level(level), at: now)
