@@ -11,7 +11,7 @@ import TestKit
 import Testing
 
 @Suite struct FileDriverTests {
-    /// Two DHT22, of which `wet` fails until a given time. As with the kernel's driver, its file can be opened, but
+    /// A DHT22 whose temperature fails until a given time. As with the kernel's driver, its file can be opened, but
     /// reading it gives an error. Time passes only in the driver's pauses, and ends after the first poll.
     private final class Sensors: LocalPort, Environment.Clock {
         let folder: String
@@ -25,12 +25,11 @@ import Testing
             start = time.now
             folder = "/tmp/covey-dht-\(getpid())-\(failsFor.components.seconds)"
             try File.makeDirectory(folder + "/wet/in_temp_input")
-            try File.makeDirectory(folder + "/dry")
-            try File.replace(folder + "/dry/in_temp_input", with: Array("21500\n".utf8))
+            try File.replace(folder + "/wet/in_humidityrelative_input", with: Array("21500\n".utf8))
         }
 
         deinit {
-            for path in ["/wet/in_temp_input", "/dry/in_temp_input", "/wet", "/dry", ""] { remove(folder + path) }
+            for path in ["/wet/in_temp_input", "/wet/in_humidityrelative_input", "/wet", ""] { remove(folder + path) }
         }
 
         var clock: any Environment.Clock { self }
@@ -57,13 +56,13 @@ import Testing
     }
 
     @Test(arguments: [(1, "wet temp at 2"), (5, "wet temp at 6"), (60, "wet read-failed at 6")])
-    func `a failed read is repeated within its poll, and delays no other sensor`(seconds: Int, result: String)
+    func `a failed read is repeated within its poll, and delays no other value`(seconds: Int, result: String)
         async throws
     {
         let sensors = try Sensors(failsFor: .seconds(seconds))
-        let text = "[[device]]\nid = '{device}'\ndriver = 'file'\npath = '\(sensors.folder)/{device}/in_temp_input'"
+        let text = "[[device]]\nid = '{device}'\ndriver = 'file'\npath = '\(sensors.folder)/{device}/in_*_input'"
         let device = try GatewayConfiguration.load(text: text, path: "/covey.toml", files: .none).get().devices[0]
         if case .local(let driver) = device.source.input { try? await driver.run(sensors) }
-        #expect(sensors.results.withLock(\.self) == ["dry temp at 0", result])
+        #expect(sensors.results.withLock(\.self) == ["wet humidityrelative at 0", result])
     }
 }

@@ -10,15 +10,16 @@ struct FileDriver: LocalDriver {
     private struct Sensor {
         /// The name for `{device}`, if the path has that.
         let name: String?
-        let files: [String]
+        var files: [String]
     }
 
-    /// The result of reading each file of a sensor once.
-    private struct Attempt {
-        let sensor: Sensor
-        let decoded: Decoded
-        let raw: [UInt8]
-        let duration: Duration
+    /// The files of one sensor that could not be read.
+    private struct Failure {
+        var sensor: Sensor
+        var rejections: [Rejection] = []
+        var raw: [UInt8] = []
+        /// The time that these reads have taken.
+        var duration: Duration = .zero
     }
 
     /// A quarter of a DHT22's reads may fail, and its driver in the kernel never repeats one.
@@ -49,44 +50,47 @@ struct FileDriver: LocalDriver {
         }
     }
 
-    /// Delivers one result for each sensor. A sensor whose read has failed is tried again after all others, as long as
-    /// that does not delay the next poll.
+    /// Delivers one result for each file. A failed read is repeated after all others, as long as that does not delay
+    /// the next poll.
     private func poll(_ sensors: [Sensor], present: [String], _ port: any LocalPort) async throws {
         let nextPoll: MonotonicInstant = port.clock.now.advanced(by: settings.interval)
         let pause: Duration = min(Self.retryPause, settings.interval / Self.attempts)
-        var unread: [Sensor] = sensors
-        for attempt in 1...Self.attempts {
-            var failures: [Attempt] = []
-            for sensor in unread {
-                let result: Attempt = try read(sensor, present: present, port)
-                if result.decoded.rejections.contains(where: { $0.reason == .readFailed }) {
-                    failures.append(result)
-                } else {
-                    await port.deliver(result.decoded, raw: result.raw, from: sensor.name)
-                }
-            }
-            let end: MonotonicInstant = port.clock.now.advanced(by: failures.reduce(pause) { $0 + $1.duration })
-            guard !failures.isEmpty, attempt < Self.attempts, end <= nextPoll else {
-                for result in failures { await port.deliver(result.decoded, raw: result.raw, from: result.sensor.name) }
-                return
-            }
-            unread = failures.map(\.sensor)
+        var failures: [Failure] = try await read(sensors, present: present, port)
+        for _ in 1..<Self.attempts where !failures.isEmpty {
+            let needed: Duration = failures.reduce(pause) { $0 + $1.duration }
+            guard port.clock.now.advanced(by: needed) <= nextPoll else { break }
             try await port.clock.sleep(for: pause)
+            failures = try await read(failures.map(\.sensor), present: present, port)
+        }
+        for failure in failures {
+            await port.deliver(Decoded(rejections: failure.rejections), raw: failure.raw, from: failure.sensor.name)
         }
     }
 
-    private func read(_ sensor: Sensor, present: [String], _ port: any LocalPort) throws -> Attempt {
-        let start: MonotonicInstant = port.clock.now
-        var decoded: Decoded = Decoded()
-        var raw: [UInt8] = []
-        for group in Dictionary(grouping: sensor.files, by: metric).values.sorted(by: { $0[0] < $1[0] }) {
-            try Task.checkCancellation()
-            port.heartbeat()
-            decoded.add { () throws(Rejection) in
-                try read(try Self.only(of: group, present: group.filter(present.contains)), raw: &raw)
+    /// Reads each file once. It delivers all results except for the failed reads, which it returns.
+    private func read(_ sensors: [Sensor], present: [String], _ port: any LocalPort) async throws -> [Failure] {
+        var failures: [Failure] = []
+        for sensor in sensors {
+            var decoded: Decoded = Decoded()
+            var failure: Failure = Failure(sensor: Sensor(name: sensor.name, files: []))
+            var raw: [UInt8] = []
+            for group in Dictionary(grouping: sensor.files, by: metric).values.sorted(by: { $0[0] < $1[0] }) {
+                try Task.checkCancellation()
+                port.heartbeat()
+                let start: MonotonicInstant = port.clock.now
+                decoded.add { () throws(Rejection) in
+                    try read(try Self.only(of: group, present: group.filter(present.contains)), raw: &raw)
+                }
+                guard decoded.rejections.last?.reason == .readFailed else { continue }
+                failure.rejections.append(decoded.rejections.removeLast())
+                failure.sensor.files += group
+                failure.raw = raw
+                failure.duration += start.duration(to: port.clock.now)
             }
+            if !failure.rejections.isEmpty { failures.append(failure) }
+            if decoded != Decoded() { await port.deliver(decoded, raw: raw, from: sensor.name) }
         }
-        return Attempt(sensor: sensor, decoded: decoded, raw: raw, duration: start.duration(to: port.clock.now))
+        return failures
     }
 
     private func metric(of path: String) -> String { settings.metric ?? Self.file(at: path).metric }
