@@ -9,13 +9,13 @@ package import Model
 /// |---|---|
 /// | stops, or loses the output service | at once, with the safe level |
 /// | has crashed or hung | when the output service has set the safe level |
-/// | has ended together with that service, as in a power cut | after its last reading of any series, with the quality `bad` |
+/// | has ended together with that service, as in a power cut | after its last sign of life, with the quality `bad` |
 package struct OutputHistory: Sendable {
     package static let metric: String = "level"
 
     private let safeLevel: Bool
     private var last: Sample?
-    /// The time of the gateway's newest reading, while ``last`` is of an earlier process.
+    /// The last time at which the gateway is known to have run, while ``last`` is of an earlier process.
     private var lastSignOfLife: Stamp?
     private var isConnected: Bool = false
 

@@ -34,7 +34,7 @@ package struct DriverPort: Sendable {
     /// Returns the newest stored reading of a metric, also one of an earlier process, as it was before any rule scaled
     /// it.
     package var lastSample: @Sendable (_ metric: String) async -> Sample? = { _ in nil }
-    /// The time of the newest reading that this gateway has stored before its start; `nil` if that is not known.
+    /// The last time at which this gateway is known to have run before its start; `nil` if there is none.
     package var lastSignOfLife: Stamp?
     /// The count with which a pulse meter continues; `nil` for a new one.
     package var countedPulses: UInt64?

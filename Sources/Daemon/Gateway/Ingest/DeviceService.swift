@@ -16,6 +16,7 @@ struct DeviceService: Sendable {
     let roster: DeviceRegistry
     let intake: Intake
     let meters: PulseMeters
+    let signsOfLife: SignsOfLife
     let discovery: Discovery
     let control: ControlService
     let duties: DutyService
@@ -62,7 +63,8 @@ struct DeviceService: Sendable {
             exceeded: .quarantine(coolDown: patience.quarantine),
             intensity: ChildSpec.usualIntensity
         ) { child in
-            let port: DriverPort = intake.port(for: id) { child.heartbeat() }
+            var port: DriverPort = intake.port(for: id) { child.heartbeat() }
+            port.lastSignOfLife = signsOfLife.beforeStart
             try await driver.run(isMeter ? meters.port(for: id, before: port) : port)
         }
     }

@@ -28,8 +28,6 @@ final class Intake: Sendable {
     private struct State {
         var inlets: [DeviceID: DeviceQueue] = [:]
         var ready: [DeviceID] = []
-        /// See ``DriverPort/lastSignOfLife``.
-        var lastSignOfLife: Stamp?
     }
 
     private let state = Mutex(State())
@@ -46,18 +44,6 @@ final class Intake: Sendable {
         self.log = log
     }
 
-    /// Call it after the newest readings are restored, and before any driver runs.
-    func restore() async {
-        let boot: BootID = clock.stamp.boot
-        let newest: Stamp? = await gateway.read { core in
-            let times: ClockTable = core.ring.clock
-            // Uploads would wait for the time of another boot whose clock was never set.
-            return core.latest.all.map(\.reading.stamp).filter { $0.boot == boot || times.time(of: $0).isTrusted }
-                .max { times.time(of: $0).time < times.time(of: $1).time }
-        }
-        state.withLock { $0.lastSignOfLife = newest }
-    }
-
     /// The port for the driver of `device`.
     func port(for device: DeviceID, heartbeat: @escaping @Sendable () -> Void) -> DriverPort {
         var port = DriverPort(
@@ -68,7 +54,6 @@ final class Intake: Sendable {
             let stored = await gateway.read { $0.newestReadings(of: device, includingCopies: false) }
             return await directory[device]?.device.lastSample(of: metric, stored: stored)
         }
-        port.lastSignOfLife = state.withLock(\.lastSignOfLife)
         return port
     }
 

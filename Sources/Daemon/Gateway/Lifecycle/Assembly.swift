@@ -160,6 +160,7 @@ struct Assembly {
         return DeviceService(
             context: context, supervisor: supervisor, roster: roster,
             intake: intake, meters: PulseMeters(context: context, intake: intake, store: storage.store, files: files),
+            signsOfLife: SignsOfLife(context: context, control: control, store: storage.store),
             discovery: discovery, control: control, duties: duties, drivers: drivers, patience: patience)
     }
 

@@ -78,7 +78,8 @@ package final class Gateway: Sendable {
         deviceWatch = DeviceWatch(
             context: context, senders: devices.roster.senders, valueEnds: assembly.valueEnds, store: store)
         housekeeping = Housekeeping(
-            context: context, clock: assembly.clock, quietSeries: values.quietSeries, files: files)
+            context: context, clock: assembly.clock, quietSeries: values.quietSeries, signsOfLife: devices.signsOfLife,
+            files: files)
         status = StatusSource(
             history: history, supervisor: supervisor, devices: devices, brokers: brokers, sinks: uploads.sinks,
             cluster: cluster, control: control, site: site, rules: rules, crashes: crashes, files: files,
@@ -103,7 +104,7 @@ package final class Gateway: Sendable {
     /// gives up.
     package func run() async throws {
         await values.restore()
-        await devices.intake.restore()
+        await devices.signsOfLife.restore()
         await devices.meters.restore()
         catalogue.restore()
         adjustments.restore()

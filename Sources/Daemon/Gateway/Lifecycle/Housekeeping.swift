@@ -22,6 +22,7 @@ struct Housekeeping: Sendable {
     let context: GatewayContext
     let clock: SystemClock
     let quietSeries: QuietSeries
+    let signsOfLife: SignsOfLife
     let files: DataDirectory
     let zone = ZoneWatch()
 
@@ -43,6 +44,7 @@ struct Housekeeping: Sendable {
             guard lastLook.duration(to: clock.now) >= Self.lookInterval else { continue }
             lastLook = clock.now
             quietSeries.save(from: await context.core.read { $0 })
+            await signsOfLife.save(unlessStoredWithin: Self.lookInterval)
             files.checkPresence()
             await logOverdueRejections()
         }
