@@ -159,6 +159,14 @@ import Testing
         }
     }
 
+    @Test func `the fall of an input does not take back the first step of a new sum`() async throws {
+        let values: [(Double, Quality)] = [
+            (600, .good), (604, .good), (608, .good), (611, .good), (608, .edgesMissed), (612, .good),
+        ]
+        let all = readings("derived/all", values, every: minute)
+        #expect(try await figures(all, SeriesTraits(kind: .counter), since: 0).last == 15)
+    }
+
     @Test func `a fall within a queue counts once a live reading confirms it`() async throws {
         let queue = [101.5, 0, 1, 2, 3, 4].map { ($0 * 1000, Quality.stale) }
         let all = readings("well/water", [(101_000, .good)] + queue + [(4100, .good), (4200, .good)], every: 1000)

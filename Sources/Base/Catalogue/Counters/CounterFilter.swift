@@ -275,6 +275,8 @@ package struct CounterFilter: Sendable {
         // The return of a net meter is use as well, unless it has leapt.
         let isFall: Bool = kind == .resettingCounter && step.size < 0
         guard kind == .counter || isFall || step.size.magnitude > step.allowance.unusual else { return }
+        // The first step has nothing to be compared with, except for the next.
+        if lastRate == 0, (0...step.allowance.unusual).contains(step.size), step.goesOn { return }
         departures.removeAll { !$0.isOpen(at: step.mark) }
         let usualStep: Double = 2 * (kind == .resettingCounter ? lastRate : step.allowance.usualRate)
         if departures.count == Self.departureLimit {
