@@ -155,7 +155,11 @@ import Testing
     @Test func `a wired sensor stays one series when its running board becomes a site`() throws {
         var rules = try heating()
         rules.ring.latest = []
-        rules.reload { $0.isOfSite = { $0.rawValue != "air" } }
+        rules.reload { set in
+            set.isSite = false
+            set.isOfSite = { $0.rawValue != "air" }
+            set.exists = { _ in true }
+        }
         rules.shareRelays(restarts: false)
         rules.run(30, at: 10)
         #expect(rules.switchings == ["1 heater on"])
