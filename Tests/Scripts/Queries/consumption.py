@@ -53,11 +53,24 @@ def fill(board, day):
         board.store("camera", readings[first : first + 800])
 
 
+def knows_alone(board):
+    """While its peers answer, it may use their readings."""
+    peers = [other.process for other in boards if other is not board]
+    for peer in peers:
+        peer.send_signal(signal.SIGSTOP)
+    days = consumption(board)
+    for peer in peers:
+        peer.send_signal(signal.SIGCONT)
+    return days[: len(meter.days)] == meter.days or wait_until_settled(boards)
+
+
 boards = [new_board(name, port) for name, port in zip(["north", "south", "shed"], ports[:3], strict=True)]
 wait_until_settled(boards)
 meter = Meter()
 for day in range(DAYS):
     if day == 16:
+        # Full rings copy only a part of this flood, so shed's days may reach its peers only with its statistics.
+        until("north has shed's days", lambda: knows_alone(boards[0]))
         boards.pop().kill()
         until("shed is forgotten", lambda: boards[0].covey("forget", "shed").returncode == 0)
         boards.append(new_board("barn", ports[3]))
@@ -71,18 +84,6 @@ for board in boards:
     oldest = board.lines("/v1/query?glob=meter&limit=1&since=0")[0]["t"] / 1000
     assert oldest >= START + DAYS * 2 // 3 * DAY, f"the rings have readings of day {(oldest - START) // DAY}"
     assert (folder / board.name / "statistics.db").exists()
-
-
-def knows_alone(board):
-    """While its peers answer, it may use their readings."""
-    peers = [other.process for other in boards if other is not board]
-    for peer in peers:
-        peer.send_signal(signal.SIGSTOP)
-    days = consumption(board)
-    for peer in peers:
-        peer.send_signal(signal.SIGCONT)
-    return days == meter.days or wait_until_settled(boards)
-
 
 until("barn needs no peer", lambda: knows_alone(boards[2]))
 for board in boards:
