@@ -100,6 +100,26 @@ import Testing
         #expect(PlantHistory.run(scenario, seed: 88559).faults == [])
     }
 
+    @Test func `a second end from a partition does not hold back the next alarm`() {
+        var scenario = PlantScenario("second-end", boards: 3)
+        scenario.example = .coldStore
+        scenario.startTime = 66120
+        scenario.yard = .withSleeps
+        scenario.wait(7)
+        scenario.add(.set(.named("hatch/open"), 1))
+        scenario.wait(119)
+        scenario.during(.board(0, .cableOut)) { scenario in
+            scenario.during(.board(2, .mute)) { $0.wait(8) }
+            scenario.wait(9)
+            scenario.add(.set(.named("hatch/open"), 0))
+            scenario.wait(1)
+        }
+        scenario.wait(18)
+        scenario.add(.set(.named("hatch/open"), 1))
+        scenario.wait(180)
+        #expect(PlantHistory.run(scenario, seed: 10_400_384).faults == [])
+    }
+
     @Test func `a former holder does not accuse a relay that waits for its minimum time`() {
         var scenario = PlantScenario("wandering-duty", boards: 4)
         scenario.example = .coldStore

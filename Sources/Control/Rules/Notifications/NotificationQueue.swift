@@ -138,7 +138,7 @@ struct NotificationQueue {
         func place(_ entry: (topic: Topic, urgency: Urgency)) -> (Urgency, Int) {
             (entry.urgency, !policy.summarizes && entry.topic.items.count > 2 ? 1 : 0)
         }
-        topics = all.filter { Self.isDue($0, policy) }.map { (topic: $0, urgency: $0.urgency) }.sorted {
+        topics = all.filter { Self.isDue($0, policy, index) }.map { (topic: $0, urgency: $0.urgency) }.sorted {
             place($0) < place($1)
         }
         used =
@@ -158,12 +158,16 @@ struct NotificationQueue {
         return !faults.isEmpty && faults.allSatisfy { recovering[$0.id] != nil }
     }
 
-    private static func isDue(_ topic: Topic, _ policy: NotifierPolicy) -> Bool {
+    private static func isDue(_ topic: Topic, _ policy: NotifierPolicy, _ index: LedgerIndex) -> Bool {
         var delay = Duration.zero
         if let fallback = policy.fallback, topic.items.allSatisfy({ $0.content.primary != nil }) {
             delay = fallback.delay + (topic.last.content.gatherTime ?? .zero)
         }
         guard topic.first.content.isFlapping, !topic.first.content.saysActive, topic.items.count < mostHeld else {
+            return topic.first.age >= delay
+        }
+        // Two parts of a partition may each end an alarm. People who have got one end no longer take it for active.
+        if index.sent.contains(where: { !$0.content.saysActive && $0.content.concernsSame(as: topic.first.content) }) {
             return topic.first.age >= delay
         }
         // Whoever has acknowledged an alarm no longer expects anything of it.
