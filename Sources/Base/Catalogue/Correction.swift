@@ -107,6 +107,7 @@ package struct Correction: Hashable, Sendable {
             json.member("factor", number: edit.factor)
             json.member("addend", number: edit.addend)
             if let unit: String = edit.unit { json.member("addend_unit", unit) }
+            if let origin: Double = edit.origin { json.member("origin", number: origin) }
         }
         return String(decoding: json.bytes, as: UTF8.self)
     }
@@ -125,6 +126,7 @@ package struct Correction: Hashable, Sendable {
         isUndone = json["undone"] == .flag(true)
         if let factor: Double = json["factor"]?.double, let addend: Double = json["addend"]?.double {
             edit = DialEdit(factor: factor, addend: addend, unit: json["addend_unit"]?.string)
+            edit?.origin = json["origin"]?.double
         }
     }
 }

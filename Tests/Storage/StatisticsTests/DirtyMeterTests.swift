@@ -181,6 +181,10 @@ import Testing
             ([1000, 1210, 51_210, 51_220], [[1, 50_000], [1, 50_000]], 220),
             ([1000, 1210, 6220, 6230], [[1, 50_000], [1, -45_000]], 230),
             ([5590, 5600, 56_000, 56_100], [[10, 0]], 110),
+            ([0, 10, 1], [[0.1, 0]], 10),
+            // A third number is the origin of a pulse meter's edit.
+            ([60, 70, 80, 90, 100, 200, 105], [[1, 100, 100], [0.05, 95, 200]], 40),
+            ([0, 10, 1, 2, 20], [[0.1, 0, 10], [10, 0, 2]], 11),
         ] as [([Double], [[Double]], Double)])
     func `an edit leaves out exactly its own shift, once`(values: [Double], edits: [[Double]], use: Double) async throws
     {
@@ -190,6 +194,7 @@ import Testing
                 var correction = Correction(
                     .exchange, of: all[0].series, in: newYear + number..<newYear + minute, at: UnixTime(0))
                 correction.edit = DialEdit(factor: edit[0], addend: edit[1], unit: nil)
+                correction.edit?.origin = edit.dropFirst(2).first
                 return Correction(json: correction.json)
             }
             #expect(try await board.numbers("1d", .increase, to: day) == [use])

@@ -88,7 +88,10 @@ package struct CounterFilter: Sendable {
     package mutating func addEdits(among corrections: [Correction], origin: Int64) {
         for correction in corrections {
             guard var edit: DialEdit = correction.edit else { continue }
-            if edit.unit != nil { edit.addend = UnitConversion(from: edit.unit, to: unit)?(edit.addend) ?? edit.addend }
+            if edit.unit != nil, let conversion: UnitConversion = UnitConversion(from: edit.unit, to: unit) {
+                edit.addend = conversion(edit.addend)
+                edit.origin = edit.origin.map { conversion($0) }
+            }
             let times: Range<Int64> = correction.times.lowerBound - origin..<correction.times.upperBound - origin
             edits.add(edit, id: correction.id, in: Self.hours(of: times))
         }
@@ -164,6 +167,8 @@ package struct CounterFilter: Sendable {
             accepted = last
             departures = []
         }
+        // An edited dial says nothing about the value before it.
+        let next: CounterMark? = next.flatMap { edits.explainStep(from: mark, to: $0) ? nil : $0 }
         guard !exchanges.isEmpty, !mark.level.isGradual,
             let period = exchanges.first(where: { $0.lowerBound <= mark.firstHour && $0.upperBound >= last.lastHour })
         else { return judge(mark, after: last, next: next) }

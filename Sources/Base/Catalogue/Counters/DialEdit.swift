@@ -2,8 +2,10 @@
 package struct DialEdit: Hashable, Sendable {
     package var factor: Double
     package var addend: Double
-    /// That of ``addend``; `nil` for the unit of the series.
+    /// The unit of ``addend`` and ``origin``; `nil` for the unit of the series.
     package var unit: String?
+    /// The last stored value before the edit; `nil` except for a pulse meter, whose dial never falls by itself.
+    package var origin: Double?
 
     package init(factor: Double, addend: Double, unit: String?) {
         self.factor = factor
@@ -12,6 +14,15 @@ package struct DialEdit: Hashable, Sendable {
     }
 
     package func callAsFunction(_ value: Double) -> Double { factor * value + addend }
+
+    /// Returns the start of a step as the edited dial shows it; `nil` if the edit cannot lie within that step.
+    fileprivate func start(ofStepFrom start: Double, to end: Double) -> Double? {
+        guard let origin else { return self(start) }
+        // The hourly statistics may join the edit with the use before it.
+        let isJoined: Bool = start < origin - 1e-12 * origin.magnitude
+        if isJoined, end <= origin { return nil }
+        return isJoined ? start + self(origin) - origin : self(start)
+    }
 }
 
 /// Finds the step in which an edit takes effect. The hourly statistics have no exact times, so it goes by the values.
@@ -25,6 +36,12 @@ struct PendingEdits: Sendable {
         if ids.insert(id).inserted { pending.append((hours, edit)) }
     }
 
+    /// Returns `true` if an edit takes effect in this step.
+    func explainStep(from last: CounterMark, to mark: CounterMark) -> Bool {
+        var trial: PendingEdits = self
+        return !pending.isEmpty && trial.take(from: last, to: mark) != nil
+    }
+
     /// Returns the last value as the edited dial shows it, if that explains the step better, and uses these edits up.
     mutating func take(from last: CounterMark, to mark: CounterMark) -> Double? {
         let due: [Int] = pending.indices.filter {
@@ -34,8 +51,18 @@ struct PendingEdits: Sendable {
         // Several edits may lie between two readings.
         for start in due.indices {
             var dial: Double = last.value
+            // Edits with an origin keep their order, unless the dial is exactly at the origin of a later one.
+            if start > 0, pending[due[0]].edit.origin != nil, let origin: Double = pending[due[start]].edit.origin,
+                origin != dial
+            {
+                continue
+            }
             for end in start..<due.count {
-                dial = pending[due[end]].edit(dial)
+                let edit: DialEdit = pending[due[end]].edit
+                guard let edited: Double = edit.start(ofStepFrom: dial, to: mark.value) else { break }
+                dial = edited
+                let roundingError: Double = 1e-12 * (dial.magnitude + edit.addend.magnitude)
+                if edit.origin != nil, dial > mark.value + roundingError { continue }
                 if (mark.value - dial).magnitude < (mark.value - best.dial).magnitude {
                     best = (dial, due[start...end])
                 }

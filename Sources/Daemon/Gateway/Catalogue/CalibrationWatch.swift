@@ -108,9 +108,22 @@ struct CalibrationWatch {
         var exchange: Correction = Correction(.exchange, of: series, on: board, in: start..<end, at: now)
         exchange.reason = reason
         exchange.edit = edit
+        if old.unit == new.unit { exchange.edit?.origin = await lastTotal(of: series, in: new.unit, after: last) }
         do { try await task.save(exchange, by: nil) } catch {
             context.logger.warning("the edit of \(series) may count as consumption: \(error.message)")
         }
+    }
+
+    /// Returns the newest total of a pulse meter. Only such a meter stores nothing under a new rule until its edit is
+    /// recorded.
+    private func lastTotal(of name: Series, in unit: String?, after lastEdit: Correction?) async -> Double? {
+        guard context.configuration.device(configuredAs: name.device.rawValue)?.pulseMeter != nil else { return nil }
+        let series: Series = Series(device: name.device, metric: name.metric, unit: unit)
+        guard let newest: Reading = await context.core.read({ $0.latest.reading(of: series)?.reading }) else {
+            return nil
+        }
+        // The first total after the last edit may not be durable yet.
+        return newest.value.asNumber == lastEdit?.edit?.origin ? nil : newest.value.asNumber
     }
 
     private func save() {
