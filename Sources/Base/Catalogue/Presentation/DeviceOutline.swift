@@ -26,7 +26,7 @@ package struct DeviceOutline: Sendable {
         package fileprivate(set) var isMain = false
         /// `true` for a counter whose use no other counter of the device includes.
         package fileprivate(set) var isMeter = false
-        /// For one of several tariffs of a meter that sends no total: the label of their sum, and their number.
+        /// The label of the sum of a meter's tariffs, and their number. They are set only if it sends no total.
         package fileprivate(set) var totalLabel: String?
         package fileprivate(set) var tariffCount: Int = 0
         /// `true` for a setting, an id, a value in a second unit, or a part of a meter.

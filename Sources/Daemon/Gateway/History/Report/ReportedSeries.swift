@@ -33,7 +33,7 @@ struct ReportedSeries {
     private var meter: MeterTotal = MeterTotal()
     /// For each day, the minutes in which it has a value.
     private var knownMinutes: [Double]
-    /// By the index of the day, the minutes in which a boolean was false.
+    /// The minutes in which a boolean was false, by the index of the day.
     private var falseMinutes: [Int: Double] = [:]
 
     /// - Parameter place: The end of its titles, such as " on north".
