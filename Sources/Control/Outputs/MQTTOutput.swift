@@ -142,24 +142,49 @@ package struct MQTTOutput: Hashable, Sendable {
     /// All topics that tell of the device's state.
     package var topics: [String] {
         let reported = reports.map(\.topic)
-        return reported + [willTopic, answerTopic, warningTopic].compactMap(\.self).filter { !reported.contains($0) }
+        let further: [String?] = [willTopic, answerTopic, warningTopic] + energyMonitorTopics
+        return reported + further.compactMap(\.self).filter { !reported.contains($0) }
     }
 
     private var warningTopic: String? { tasmotaPrefix("stat").map { $0 + "/WARNING" } }
 
+    /// A Tasmota announces each new day of its `MaxEnergy` at the first topic, or with SetOption4 at the second.
+    private var energyMonitorTopics: [String] {
+        tasmotaPrefix("stat").map { [$0 + "/RESULT", $0 + "/EnergyMonitor"] } ?? []
+    }
+
     /// Why the device's own protection has switched the relay off; `nil` for other messages.
     package func trip(in message: Message) -> String? {
         if message.topic == warningTopic, let json = JSONValue(message.payload) {
-            // A device that measures each relay adds its number (arendst/Tasmota#21695).
-            let has = { (key: String) in json[key] != nil || json["\(key)\(tasmotaRelay ?? 1)"] != nil }
-            if has("MaxPowerReached") || has("MaxPowerReachedRetry") { return "overpower" }
-            return has("MaxEnergyReached") ? "daily energy limit" : nil
+            if hasMember("MaxPowerReached", json) || hasMember("MaxPowerReachedRetry", json) { return "overpower" }
+            return hasMember("MaxEnergyReached", json) ? TripKind.energyLimitCause : nil
         }
         guard dialect == .shelly, let status = shellyStatus(in: message), status["output"]?.plain != "true" else {
             return nil
         }
+        // An overload comes first, as it outlasts a voltage error.
         let protections = ["overpower", "overcurrent", "overtemp", "overvoltage", "undervoltage"]
-        return status["errors"]?.elements.compactMap(\.string).first(where: protections.contains)
+        let errors: [String] = status["errors"]?.elements.compactMap(\.string) ?? []
+        return protections.first(where: errors.contains)
+    }
+
+    /// The kind of trip that is over by this message; `nil` for other messages. The relay need not have had that trip.
+    package func endedTrip(in message: Message) -> TripKind? {
+        if energyMonitorTopics.contains(message.topic) {
+            return JSONValue(message.payload).map { hasMember("EnergyMonitor", $0) } == true ? .energyLimit : nil
+        }
+        guard dialect == .shelly, let status: JSONValue = shellyStatus(in: message) else { return nil }
+        guard let errors: JSONValue = status["errors"] else {
+            // A notification has only what has changed. The other messages with `output` have the whole status.
+            let isWhole: Bool = message.topic != "\(base)/events/rpc" && status["output"] != nil
+            return isWhole ? .voltage : nil
+        }
+        return errors.elements.contains { TripKind(cause: $0.plain) == .voltage } ? nil : .voltage
+    }
+
+    /// A Tasmota that measures each relay adds its number to the name (arendst/Tasmota#21695).
+    private func hasMember(_ name: String, _ json: JSONValue) -> Bool {
+        json[name] != nil || json["\(name)\(tasmotaRelay ?? 1)"] != nil
     }
 
     private func shellyStatus(in message: Message) -> JSONValue? {

@@ -8,8 +8,8 @@ import Testing
 
     init() { rules.run(10, ["air": 10]) }
 
-    private mutating func trip(thenWait seconds: Int) {
-        rules.step(.relay("heater", .tripped("overpower")))
+    private mutating func trip(_ cause: String = "overpower", thenWait seconds: Int) {
+        rules.step(.relay("heater", .tripped(cause)))
         rules.answer("heater", isOn: false)
         rules.run(seconds, ["air": 10])
     }
@@ -51,6 +51,63 @@ import Testing
         rules.run(10, ["air": 10])
         rules.order(.reset(device: "heater"))
         #expect(starts == [1, 1210, 2420, 203_650] && rules.conditions.isEmpty)
+    }
+
+    @Test mutating func `a voltage trip ends with its error, and never locks out`() {
+        for _ in 1...4 {
+            trip("undervoltage", thenWait: 100)
+            #expect(rules.conditions.contains("relay-tripped"))
+            rules.step(.relay("heater", .tripEnded(.voltage)))
+            rules.run(5, ["air": 10])
+            #expect(rules.levels["heater"] == true && rules.conditions.isEmpty)
+        }
+        #expect(starts.count == 5)
+    }
+
+    @Test mutating func `a relay that restores itself after a voltage error stays on`() {
+        let earlier = rules.sent.count
+        trip("overvoltage", thenWait: 10)
+        #expect(rules.sent.count == earlier, "an off would cancel the device's own recovery")
+        rules.answer("heater", isOn: true)
+        rules.run(60, ["air": 10])
+        #expect(rules.levels["heater"] == true && rules.conditions.isEmpty)
+    }
+
+    @Test mutating func `a voltage trip whose end is lost does not wait for a person`() {
+        for _ in 1...4 { trip("undervoltage", thenWait: 1210) }
+        #expect(starts == [1, 1210, 2420, 3630, 4840])
+    }
+
+    @Test mutating func `voltage trips neither end an overload nor change the count of overloads`() {
+        for _ in 1...2 {
+            trip(thenWait: 10)
+            rules.step(.relay("heater", .tripEnded(.voltage)))
+            rules.run(10, ["air": 10])
+            #expect(rules.levels["heater"] == false)
+            rules.run(1190, ["air": 10])
+            trip("undervoltage", thenWait: 5)
+            rules.step(.relay("heater", .tripEnded(.voltage)))
+            rules.run(5, ["air": 10])
+        }
+        trip(thenWait: 5)
+        #expect(rules.conditions.contains("relay-locked-out"))
+    }
+
+    @Test(arguments: [true, false])
+    mutating func `a daily energy limit holds until the device or the owner resets it`(byDevice: Bool) {
+        for _ in 1...3 {
+            trip(TripKind.energyLimitCause, thenWait: 1300)
+            rules.restart()
+            rules.run(30, ["air": 10])
+            #expect(rules.levels["heater"] == false && rules.conditions.contains("relay-tripped"))
+            if byDevice {
+                rules.step(.relay("heater", .tripEnded(.energyLimit)))
+            } else {
+                rules.order(.reset(device: "heater"))
+            }
+            rules.run(5, ["air": 10])
+            #expect(rules.levels["heater"] == true && rules.conditions.isEmpty)
+        }
     }
 
     @Test mutating func `an error that the device repeats is no new trip`() {

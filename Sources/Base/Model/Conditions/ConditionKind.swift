@@ -253,10 +253,10 @@ package struct ConditionKind: Hashable, Sendable {
         remedy: "check the equipment and the sensor; covey override DEVICE reset permits a start at once")
     package static let relayTripped = ConditionKind(
         "relay-tripped", .degraded,
-        "The protection of a relay's own device has switched it off. It has not run for 2 min since.",
+        "The protection of a relay's own device has switched it off. After an overload, it has not run for 2 min since.",
         remedy: "check the load and its wiring; covey override DEVICE reset permits a start at once")
     package static let relayLockedOut = ConditionKind(
-        "relay-locked-out", .degraded, "A relay has tripped three times, and stays off until a person resets it.",
+        "relay-locked-out", .degraded, "A relay was overloaded three times, and stays off until a person resets it.",
         remedy: "repair the load, and then run covey override DEVICE reset")
     package static let requirementUnknown = ConditionKind(
         "requirement-unknown", .degraded,

@@ -31,7 +31,7 @@ struct RelayRecord: Hashable, Sendable {
     var board: String?
     /// The time from the event to this entry.
     var delay = Duration.zero
-    /// The number of trips in a row.
+    /// The number of overloads in a row.
     var count = 0
     var detail = ""
 }

@@ -4,10 +4,12 @@ import Model
 ///
 /// | the relay | next |
 /// |---|---|
-/// | reports a trip while it is on, or has just been | a fault, and a pause of `retry_after` |
-/// | trips for the third time, each within a day of the last | it waits for a person's reset |
+/// | reports an overload while it is on, or has just been | a fault, and a pause of `retry_after` |
+/// | reports the third overload, each within a day of the last | it waits for a person's reset |
 /// | reports a trip during the pause, or without having run | nothing: a Tasmota tries again by itself, and a Shelly repeats its error |
 /// | has run for 2 min since the pause | the fault ends |
+/// | reports a voltage error while it is on, or has just been | a fault and a pause, which end with that error |
+/// | reports its daily energy limit | a fault and a stop, until the device's next day or a person's reset |
 ///
 /// Each gateway that hears a trip records it, as the duty may be moving.
 struct TripMachine: Sendable {
@@ -23,6 +25,8 @@ struct TripMachine: Sendable {
     private static let reportTime = Duration.seconds(5)
     private static let recoveryTime = Duration.seconds(120)
     private static let memoryTime = Duration.seconds(86_400)
+    /// The end of a voltage error may get lost, so Covey tries the relay after this time at the latest.
+    private static let longestVoltagePause: Duration = .seconds(1200)
 
     private var run: Run
     /// Since the end of the last pause.
@@ -31,25 +35,58 @@ struct TripMachine: Sendable {
 
     init(lastReport: Bool?) { run = lastReport == false ? .none : .mayBeOn }
 
-    mutating func report(isOn: Bool, now: Duration) {
+    mutating func report(isOn: Bool, of relay: Relay, _ step: inout Step) {
         if isOn {
             run = .mayBeOn
+            Self.endTrip(.voltage, of: relay, &step)
         } else if case .mayBeOn = run {
-            run = .stopped(at: now)
+            run = .stopped(at: step.now)
         }
     }
 
     mutating func reportTrip(_ cause: String, of relay: Relay, _ step: inout Step) {
-        switch exchange(&run, with: .none) {
-        case .none: return
-        case .stopped(let time) where step.now - time > Self.reportTime: return
-        case .mayBeOn, .stopped: break
+        let hasRun: Bool =
+            switch exchange(&run, with: .none) {
+            case .none: false
+            case .stopped(let time): step.now - time <= Self.reportTime
+            case .mayBeOn: true
+            }
+        let isNews: Bool = hasRun && Self.stopCause(of: relay, step) == nil
+        switch TripKind(cause: cause) {
+        case .overload where isNews: Self.recordOverload(cause, of: relay, &step)
+        case .voltage where isNews: Self.recordUncounted(cause, of: relay, &step)
+        // A Tasmota reports this once a day, so it is never a repetition.
+        case .energyLimit where !Self.awaitsReset(relay, step): Self.recordUncounted(cause, of: relay, &step)
+        case .overload, .voltage, .energyLimit: break
         }
-        guard Self.stopCause(of: relay, step) == nil else { return }
+    }
+
+    private static func recordOverload(_ cause: String, of relay: Relay, _ step: inout Step) {
         let earlier = step.records(.tripped, .recovered, of: relay)
-        let count = earlier.filter { step.age(of: $0.entry) < Self.memoryTime }.map(\.content.count).max() ?? 0
+        let count = earlier.filter { step.age(of: $0.entry) < memoryTime }.map(\.content.count).max() ?? 0
         step.remove(earlier.map(\.entry))
-        step.addRecord(.tripped, of: relay, count: min(count + 1, Self.lockoutCount), detail: cause)
+        step.addRecord(.tripped, of: relay, count: min(count + 1, lockoutCount), detail: cause)
+    }
+
+    /// Records a trip that is no overload. The count of earlier overloads stays.
+    private static func recordUncounted(_ cause: String, of relay: Relay, _ step: inout Step) {
+        let recent = step.records(.tripped, of: relay).filter { step.age(of: $0.entry) < memoryTime }
+        if let count: Int = recent.map(\.content.count).max(), count > 0 {
+            step.addRecord(.recovered, of: relay, count: count)
+        }
+        step.addRecord(.tripped, of: relay, detail: cause)
+    }
+
+    /// Ends the relay's trip and its fault, if the trip is of this kind.
+    static func endTrip(_ kind: TripKind, of relay: Relay, _ step: inout Step) {
+        let ended = step.records(.tripped, of: relay).filter { TripKind(cause: $0.content.detail) == kind }
+        guard !ended.isEmpty else { return }
+        step.remove(ended.map(\.entry))
+        step.ledger.commit()
+    }
+
+    private static func awaitsReset(_ relay: Relay, _ step: Step) -> Bool {
+        step.records(.tripped, of: relay).contains { pause(after: $0.content, of: relay) == nil }
     }
 
     /// Call it at each step while this gateway switches the relay.
@@ -63,7 +100,7 @@ struct TripMachine: Sendable {
         runTime += min(step.now - (since ?? step.now), .seconds(2))
         guard runTime >= Self.recoveryTime else { return }
         step.remove(step.records(.tripped, of: relay).map(\.entry))
-        step.addRecord(.recovered, of: relay, count: trip.content.count)
+        if trip.content.count > 0 { step.addRecord(.recovered, of: relay, count: trip.content.count) }
     }
 
     /// `nil` unless a trip keeps the relay off.
@@ -80,15 +117,20 @@ struct TripMachine: Sendable {
         guard let trip = step.records(.tripped, of: relay).map(\.content).max(by: { $0.count < $1.count }) else {
             return []
         }
-        let outlook = StopCause.outlook(of: relay.device, pause: pause(after: trip, of: relay))
+        let kind: TripKind = TripKind(cause: trip.detail)
+        let outlook: String = StopCause.outlook(of: relay.device, after: kind, pause: pause(after: trip, of: relay))
         let text = "relay \(relay.device) has tripped"
         let fault = Condition(.relayTripped, relay.device, "\(text) (\(trip.detail)); \(outlook)")
-        guard trip.count >= lockoutCount else { return [fault] }
+        guard kind == .overload, trip.count >= lockoutCount else { return [fault] }
         return [fault, Condition(.relayLockedOut, relay.device, "\(text) \(trip.count) times; \(outlook)")]
     }
 
-    /// `nil` waits for a person.
+    /// `nil` waits for a person, or for the device.
     private static func pause(after trip: RelayRecord, of relay: Relay) -> Duration? {
-        trip.count < lockoutCount ? relay.protections.retryDelay : nil
+        switch TripKind(cause: trip.detail) {
+        case .overload: trip.count < lockoutCount ? relay.protections.retryDelay : nil
+        case .voltage: min(relay.protections.retryDelay ?? longestVoltagePause, longestVoltagePause)
+        case .energyLimit: nil
+        }
     }
 }

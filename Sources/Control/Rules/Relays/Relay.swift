@@ -1,5 +1,5 @@
 package import Duties
-import Model
+package import Model
 
 /// A device of this gateway with the verbs on and off.
 package struct Relay: Hashable, Sendable {
@@ -69,6 +69,8 @@ package enum RelayReport: Hashable, Sendable {
     case presenceChanged
     /// The protection of its device has switched it off, for a cause such as `overpower`. That may be old news.
     case tripped(String)
+    /// Its device has no cause for a trip of this kind, or no longer has one.
+    case tripEnded(TripKind)
 }
 
 /// A line of the audit trail of a relay.

@@ -192,7 +192,7 @@ struct RelayDrive: Sendable {
             sendings = 0
             pursuit?.retry(at: now)
             pursuit?.answer = nil
-        case .commanded, .tripped: break
+        case .commanded, .tripped, .tripEnded: break
         }
     }
 

@@ -227,6 +227,10 @@ struct RelayMachine: Sendable {
     {
         // Only this board may have missed the sensor, while a peer runs the relay rightly.
         if case .protection(.unknownRequirement) = decision.cause, holdForPeers(place, step) != nil { return nil }
+        // An `off` would keep the device from restoring its output when the voltage is back.
+        if case .protection(.trip(let cause, _)) = decision.cause, TripKind(cause: cause) == .voltage {
+            return guards[place].times.level == false ? .unlessReported : nil
+        }
         if decision.isForced { return .open }
         let protector = guards[place]
         let relay = protector.relay

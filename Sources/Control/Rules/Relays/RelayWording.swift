@@ -44,6 +44,15 @@ extension StopCause {
         pause.map { "it may start again after \($0.text)" } ?? "it stays off until covey override \(device) reset"
     }
 
+    /// What happens after a trip of this kind.
+    static func outlook(of device: String, after kind: TripKind, pause: Duration?) -> String {
+        switch kind {
+        case .overload: outlook(of: device, pause: pause)
+        case .voltage: "it may start again when the voltage is normal"
+        case .energyLimit: "it stays off until its device begins a new day, or until covey override \(device) reset"
+        }
+    }
+
     private static func text(of pause: Duration?) -> String {
         pause.map { " less than \($0.text) ago" } ?? ", and nobody has reset it"
     }

@@ -103,8 +103,11 @@ final class MQTTActuator: Actuator {
 
     func receive(_ message: Message) -> [DeviceNews] {
         // The rules must know of a trip before they see that the relay is off.
-        let trip = message.isRetained ? nil : output.trip(in: message)
-        return (trip.map { [.tripped($0)] } ?? []) + stateNews(in: message)
+        let trips: [DeviceNews?] =
+            message.isRetained
+            ? []
+            : [output.endedTrip(in: message).map { .tripEnded($0) }, output.trip(in: message).map { .tripped($0) }]
+        return trips.compactMap(\.self) + stateNews(in: message)
     }
 
     private func stateNews(in message: Message) -> [DeviceNews] {
@@ -146,4 +149,5 @@ enum DeviceNews {
     case level(Bool)
     case presenceChanged
     case tripped(String)
+    case tripEnded(TripKind)
 }

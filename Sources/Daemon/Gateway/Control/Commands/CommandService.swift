@@ -147,6 +147,7 @@ final class CommandService: Sendable {
         switch news {
         case .presenceChanged: relayReports.offer((device, .presenceChanged))
         case .tripped(let cause): relayReports.offer((device, .tripped(cause)))
+        case .tripEnded(let kind): relayReports.offer((device, .tripEnded(kind)))
         case .level(let isOn): relayReports.offer((device, .state(isOn: isOn)))
         case .remark(let ticket, let text):
             if ticket == sent?.ticket { relayReports.offer((device, .refused(text))) }
