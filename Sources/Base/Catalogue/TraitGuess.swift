@@ -1,7 +1,21 @@
 import Model
 
 /// What the name and the unit of a series suggest. Every declaration outranks it.
+///
+/// The guesses are frozen, because they also apply to stored readings: a change would alter past reports.
+/// `RealNamesTests` pins them.
 struct TraitGuess {
+    /// Words before a medium that comes through a pipe.
+    private static let supplies: [String] = [
+        "cold", "hot", "warm", "tap", "main", "mains", "city", "town", "drinking", "domestic", "house", "home",
+        "garden", "irrigation", "smart", "natural", "erd", "stadt",
+    ]
+    /// Endings that make a name that of a meter.
+    private static let meters: [String] = [
+        "meter", "meters", "counter", "zaehler", "zähler", "zahler", "uhr", "teller", "usage", "consumption",
+        "verbrauch", "main", "mains", "supply", "flow", "pulse",
+    ]
+
     private let series: Series
     private let metric: String
     private let words: Set<String>
@@ -46,7 +60,14 @@ struct TraitGuess {
         let device = lowercasedWords(of: series.device.rawValue)
         // A tank has the name of its medium, too.
         if device.contains(where: { $0.hasSuffix("tank") || $0 == "cistern" }) { return nil }
-        return ["gas", "water"].first { has($0) || device.contains($0) || device.contains($0 + "meter") }
+        return ["gas", "water"].first { medium in has(medium) || device.contains { Self.isMeter($0, of: medium) } }
+    }
+
+    /// `true` for a word such as `water`, `coldwater` or `gaszaehler`. Other compounds, such as `rainwater` or
+    /// `gasbottle`, may name a store, whose refills must not count as consumption.
+    private static func isMeter(_ word: String, of medium: String) -> Bool {
+        guard word.containsBytes(of: medium) else { return false }
+        return word == medium || supplies.contains { word == $0 + medium } || meters.contains(where: word.hasSuffix)
     }
 
     private func kind(of quantity: String?) -> SeriesKind {
