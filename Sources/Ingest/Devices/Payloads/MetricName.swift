@@ -12,6 +12,10 @@ package struct MetricName {
         "serial", "version", "firmware", "address", "model", "serial_no", "serialno", "iccid", "phone", "action",
         "build", "release", "number",
     ]
+    /// Quantities that only happen to end like one of those.
+    private static let lookalikes: [String] = [
+        "traction", "fraction", "reaction", "faction", "compaction", "conversion", "inversion",
+    ]
     /// These must be a whole word, as `humid` and `grid` are quantities.
     private static let shortIdentifiers = [
         "id", "ver", "fw", "sw", "hw", "mac", "addr", "name", "code", "sn", "imei", "key", "ssid", "ip", "tag", "text",
@@ -41,12 +45,18 @@ package struct MetricName {
         // It is asked for each number in a text, so only names with such an ending are split.
         let lower = path.suffix(16).map { (0x41...0x5A).contains($0) ? $0 | 0x20 : $0 }
         func isEnding(_ word: String) -> Bool { lower.suffix(word.utf8.count).elementsEqual(word.utf8) }
-        if longIdentifiers.contains(where: isEnding) { return true }
+        if longIdentifiers.contains(where: isEnding), !isLookalike(path) { return true }
         guard shortIdentifiers.contains(where: isEnding) else { return false }
         let words = lowercasedWords(of: String(decoding: path, as: UTF8.self).split(separator: ".").last ?? "")
         guard let last = words.last, shortIdentifiers.contains(last) else { return false }
         // Beside a quantity, these are hot water, south-west and the like.
         return !(["fw", "sw", "hw"].contains(last) && words.contains(where: isQuantity))
+    }
+
+    /// `true` for `extraction`, but not for `doorAction`.
+    private static func isLookalike(_ path: [UInt8]) -> Bool {
+        let word: String = lowercasedWords(of: String(decoding: path, as: UTF8.self)).last ?? ""
+        return lookalikes.contains(where: word.hasSuffix)
     }
 
     private static func isTemperature(_ word: String) -> Bool {
