@@ -65,6 +65,11 @@ package struct SeriesTraits: Hashable, Sendable {
         self.role = role
     }
 
+    /// `true` for a display name that fits on one line, and within ``nameBytes``.
+    package static func isValid(name: String) -> Bool {
+        (1...nameBytes).contains(name.utf8.count) && name.utf8.allSatisfy { $0 >= 0x20 && $0 != 0x7F }
+    }
+
     package var isEmpty: Bool { self == SeriesTraits() }
 
     /// These traits, with those of `weaker` where they say nothing.

@@ -73,6 +73,18 @@ extension ValueRule {
     }
 }
 
+extension ValueType<String> {
+    fileprivate static var displayName: ValueType {
+        text("string of up to \(SeriesTraits.nameBytes) bytes", disclosure: .harmless) { item in
+            let name: String = try Read.text(item)
+            guard SeriesTraits.isValid(name: name) else {
+                throw InvalidValue("must be one line of 1 to \(SeriesTraits.nameBytes) bytes, not \(quoted(name))")
+            }
+            return name
+        }
+    }
+}
+
 extension SeriesTraits {
     /// The keys that say what a series means.
     init(_ table: TableReader) {
@@ -85,7 +97,7 @@ extension SeriesTraits {
             "quantity", .name, unset: "inferred from name and unit",
             "The measured quantity, as a Home Assistant device class such as `water`.")
         name = table.optional(
-            "name", .metric, "The metric's display name. A name set in the web UI takes priority.")
+            "name", .displayName, "The metric's display name. A name set in the web UI takes priority.")
         role = table.optional("role", .choice, unset: "inferred from the name", "The web UI shows `main` values first.")
         unit = table.optional(
             "convert_to", .unit,
