@@ -347,7 +347,7 @@ addFolder(
             "GatewaySetup",
             [
                 "ConnectorKit", "Decoders", "Devices", "Drivers", "Duties", "GatewayCore", "MQTTLink", "Model",
-                "Replication", "RingLog", "Rules", "Settings", "SharedFeeds", "TOMLConfiguration", "Uploads",
+                "Outputs", "Replication", "RingLog", "Rules", "Settings", "SharedFeeds", "TOMLConfiguration", "Uploads",
             ], small),
         module(
             "GatewayStatus",

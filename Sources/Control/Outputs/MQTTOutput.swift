@@ -228,6 +228,12 @@ package struct MQTTOutput: Hashable, Sendable {
         return ("\(base)/PulseTime\(relay)", "\(seconds <= 11 ? seconds * 10 : seconds + 100)")
     }
 
+    /// The timer whose renewals a Shelly reports; `nil` for other relays.
+    package var reportedTimer: DeadManTimer? {
+        guard dialect == .shelly, let deadManTimer else { return nil }
+        return DeadManTimer(topicPrefix: base + "/", channel: channel, seconds: deadManTimer.components.seconds)
+    }
+
     /// The message that takes ``timerSetting`` back; `nil` if the device keeps no timer, or must keep it.
     package var timerRemoval: (topic: String, payload: String)? {
         deadManTimer == nil ? tasmotaRelay.map { ("\(base)/PulseTime\($0)", "0") } : nil

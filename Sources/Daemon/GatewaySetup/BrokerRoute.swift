@@ -3,6 +3,7 @@ package import Decoders
 package import Devices
 import Drivers
 import Model
+import Outputs
 package import SharedFeeds
 package import TOMLConfiguration
 
@@ -16,6 +17,7 @@ package final class BrokerRoute: Sendable, Equatable {
     package let kind: DecoderKind
     /// The announcement that the decoder was made from, if any.
     private let announced: DeviceCatalog.Feed?
+    private let decoding: DecoderSettings
 
     fileprivate init(
         topic: TopicRoute, device: DeviceConfiguration, kind: DecoderKind, decoding: DecoderSettings,
@@ -25,6 +27,7 @@ package final class BrokerRoute: Sendable, Equatable {
         self.device = device
         self.kind = kind
         self.announced = announced
+        self.decoding = decoding
         decoder = announced?.decoder(zone: decoding.zone) ?? kind.makeDecoder(decoding)
         var naming: [String] = []
         if case .payload(let paths) = topic.naming { naming = ["device " + FingerprintText.list(paths)] }
@@ -47,9 +50,10 @@ package final class BrokerRoute: Sendable, Equatable {
             fingerprint: RouteID(parts.joined(separator: "\n").stableHash))
     }
 
-    /// Decoders need no comparison, as they are made from the device's configuration.
+    /// Decoders need no comparison, as they are made from these parts.
     package static func == (left: BrokerRoute, right: BrokerRoute) -> Bool {
         left.device == right.device && left.topic == right.topic && left.announced == right.announced
+            && left.decoding == right.decoding
     }
 }
 
@@ -80,6 +84,7 @@ extension GatewayConfiguration {
         from broker: String, announced: (AnnouncementSource) -> [DeviceCatalog.Feed] = { _ in [] }
     ) throws -> [BrokerRoute] {
         let feed = BrokerConfiguration.feed(of: broker)
+        let timers: [DeadManTimer] = sources(at: broker).compactMap(\.commands?.reportedTimer)
         return try devices.flatMap { device -> [BrokerRoute] in
             guard let source = device.mqtt, source.broker == feed else { return [] }
             if let discovery = source.discovery {
@@ -93,7 +98,9 @@ extension GatewayConfiguration {
                 }
             }
             return try source.routes(id: device.id).map { route, decoding in
-                BrokerRoute(topic: route, device: device, kind: source.decoder, decoding: decoding)
+                var decoding: DecoderSettings = decoding
+                if source.decoder == .shelly { decoding.deadManTimers = timers }
+                return BrokerRoute(topic: route, device: device, kind: source.decoder, decoding: decoding)
             }
         }
     }

@@ -12,9 +12,7 @@ import Model
 /// | `shellies/ID/relay/0/power` (Gen 1) | `relay.0.power` |
 /// | none, as it is the answer to a poll | as for `NotifyStatus`; `meters.0.power` of Gen 1 |
 struct ShellyDecoder: Decoder {
-    private static let skipped: Set<String> = [
-        "id", "ts", "by_minute", "minute_ts", "timer_started_at", "timer_duration",
-    ]
+    private static let skipped: Set<String> = ["id", "ts", "by_minute", "minute_ts"]
     private static let skippedInStatus: Set<String> = ["counters", "timestamp", "time", "unixtime", "serial"]
     /// Last levels of Gen 1 for commands, and for documents that repeat the other topics.
     private static let ignored: Set<Substring> = ["command", "set", "announce", "info"]
@@ -37,6 +35,7 @@ struct ShellyDecoder: Decoder {
 
     /// `switch:0` if a poll asks for only that component, and otherwise empty.
     let component: String
+    let deadManTimers: [DeadManTimer]
 
     func decode(_ message: Message) -> Decoded {
         let levels = TopicFilter.split(message.topic)
@@ -57,8 +56,20 @@ struct ShellyDecoder: Decoder {
             } else if let root = levels.firstIndex(of: "shellies"), root + 2 < levels.count {
                 try firstGeneration(levels[(root + 2)...], message.payload, &decoded)
             }
+            for timer in deadManTimers where message.topic.hasPrefix(timer.topicPrefix) {
+                Self.removeValues(of: timer, from: &decoded)
+            }
             return decoded
         }
+    }
+
+    /// Each renewal of Covey's own timer would be two readings. A timer of another length is the owner's.
+    private static func removeValues(of timer: DeadManTimer, from decoded: inout Decoded) {
+        let duration: String = "switch:\(timer.channel).timer_duration"
+        let start: String = "switch:\(timer.channel).timer_started_at"
+        let seconds: Double? = decoded.measurements.first { $0.metric == duration }?.value.asNumber
+        guard seconds == nil || seconds == Double(timer.seconds) else { return }
+        decoded.measurements.removeAll { $0.metric == duration || $0.metric == start }
     }
 
     /// The answer to `/rpc/Shelly.GetStatus`, to `/rpc/Switch.GetStatus?id=0` and the like, or to `/status` of Gen 1.
@@ -132,7 +143,7 @@ struct ShellyDecoder: Decoder {
 extension DecoderKind {
     package static let shelly = DecoderKind(
         "shelly", topicUse: .metrics, topics: { _ in ["{device}/events/rpc", "shellies/{device}/+/#"] },
-        make: { ShellyDecoder(component: $0.metric ?? "") })
+        make: { ShellyDecoder(component: $0.metric ?? "", deadManTimers: $0.deadManTimers) })
 }
 
 extension Units {

@@ -35,6 +35,20 @@ package struct PathSetting: Hashable, Sendable {
     }
 }
 
+/// The timer that Covey sets in a Shelly relay with `dead_man_timer`.
+package struct DeadManTimer: Hashable, Sendable {
+    /// The beginning of the relay's topics, with the final slash.
+    package let topicPrefix: String
+    package let channel: Int
+    package let seconds: Int64
+
+    package init(topicPrefix: String, channel: Int, seconds: Int64) {
+        self.topicPrefix = topicPrefix
+        self.channel = channel
+        self.seconds = seconds
+    }
+}
+
 /// The decoding settings of one device. Every member has a default, and each decoder uses only those that concern it.
 package struct DecoderSettings: Hashable, Sendable {
     /// `number`: the metric; `nil` means `value`.
@@ -63,6 +77,8 @@ package struct DecoderSettings: Hashable, Sendable {
     package var tags: [String]?
     /// `zigbee2mqtt`: its `base_topic`.
     package var baseTopic: String
+    /// `shelly`: the timers of all relays at the broker, as a wildcard device may read those relays too.
+    package var deadManTimers: [DeadManTimer] = []
 
     package init(
         metric: String? = nil, unit: String? = nil, paths: [PathSetting] = [], units: [String: String] = [:],
