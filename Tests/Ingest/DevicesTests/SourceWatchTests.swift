@@ -170,10 +170,10 @@ private struct WatchedDevice {
         #expect(state.process(inputs, now: start).readings.count == 2)
     }
 
-    @Test func `a Shelly keeps its power current, but not the temperature of a probe`() {
+    @Test func `a Shelly keeps its power current, but not the temperature of a battery sensor`() {
         var device = WatchedDevice(.shelly)
         #expect(device.holds("switch:0.apower", .number(0), after: "d/status/sys", #"{"uptime":5}"#) == true)
-        #expect(device.holds("temperature:100.tC", .number(5), after: "d/status/sys", #"{"uptime":6}"#) == false)
+        #expect(device.holds("temperature:0.tC", .number(5), after: "d/status/sys", #"{"uptime":6}"#) == false)
         #expect(device.holds("switch:0.apower", .number(0), after: "d/online", "false") == false)
     }
 

@@ -16,10 +16,12 @@ struct ShellyDecoder: Decoder {
     private static let skippedInStatus: Set<String> = ["counters", "timestamp", "time", "unixtime", "serial"]
     /// Last levels of Gen 1 for commands, and for documents that repeat the other topics.
     private static let ignored: Set<Substring> = ["command", "set", "announce", "info"]
-    /// From Gen 2 on, a notification has only what has changed. Temperatures are left out, as they may be those of a
-    /// dead probe.
-    private static let sentOnChange = SentOnChange(
-        ["*:*.apower", "*:*.current", "*:*.output", "input:*.state", "cover:*.state", "cover:*.current_pos"])
+    /// From Gen 2 on, a notification has only what has changed. The components 100 to 199 are wired to an add-on,
+    /// which sends `null` when a probe fails. Sensors with a battery have the number 0, and relayed Bluetooth sensors
+    /// begin at 200. Both can fall silent without a word.
+    private static let sentOnChange = SentOnChange([
+        "*:*.apower", "*:*.current", "*:*.output", "input:*.state", "cover:*.state", "cover:*.current_pos", "*:1??.*",
+    ])
 
     /// A switch also has a temperature, which is that of its own circuit. Gen 1 counts its energy from each boot.
     private static let traits = TraitTable(patterns: [
