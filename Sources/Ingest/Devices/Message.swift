@@ -155,6 +155,8 @@ package struct Decoded: Hashable, Sendable {
     var numberedPaths: [NumberedPath] = []
     /// `true` if values may be those of one endpoint of a Zigbee device. See ``EndpointNames``.
     package var hasEndpoints = false
+    /// The probes that have stated their ids. See ``ProbeNames``.
+    package var probes: [Probe] = []
 
     package init(measurements: [Measurement] = [], rejections: [Rejection] = [], missing: [PathSetting] = []) {
         self.measurements = measurements

@@ -414,6 +414,13 @@ import Testing
         #expect(site.messages().map { $0["text"]?.contains("secret") } == [kind != .configurationRefused])
     }
 
+    @Test func `a replaced probe costs one message`() {
+        var site = site()
+        site.run(900, conditions: [Condition(.probeReplaced, "air", "device air: the new probe replaces the old")])
+        site.run(900, conditions: [])
+        #expect(site.messages().map { $0["state"] } == ["active"])
+    }
+
     @Test func `the reminders of silent sensors share a message`() {
         var site = site(alarms: [Self.frost { ($0.silence, $0.repeatInterval) = (.seconds(120), .seconds(120)) }])
         for name in ["a", "b", "c"] {

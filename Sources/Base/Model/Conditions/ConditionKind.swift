@@ -87,6 +87,15 @@ package struct ConditionKind: Hashable, Sendable {
     package static let loopFailed = ConditionKind(
         "loop-failed", .degraded, "The current of a 4–20 mA sensor is beyond its range.",
         remedy: "check the wires, the supply and the sensor")
+    package static let probesRenumbered = ConditionKind(
+        "probes-renumbered", .degraded,
+        "A Tasmota has given the name of one probe to another. The values under that name are not stored.",
+        remedy: "repair the missing probe, and restart the Tasmota; or check which probe each rule needs, "
+            + "and accept the new names with sudo systemctl reload covey")
+    package static let probeReplaced = ConditionKind(
+        "probe-replaced", .warning,
+        "A Tasmota's probe has recently been replaced, and the new one continues its series. The end is not notified.",
+        remedy: "check that the new probe is in the place of the old one")
     package static let sinkUnavailable = ConditionKind(
         "sink-unavailable", .degraded, "The sink of an upload is unreachable, or does not accept readings.",
         remedy: "check the sink and the uplink: readings are kept, and sent when it is back")
@@ -364,7 +373,7 @@ package struct ConditionKind: Hashable, Sendable {
         statisticsFailing,
         brokerUnavailable, subscriptionRefused, bridgeOffline,
         brokerSilent,
-        messagesDoubled, messagesLost, deviceUnreadable, loopFailed, sinkUnavailable, backlogGrowing, uploadBudgetLow,
+        messagesDoubled, messagesLost, deviceUnreadable, loopFailed, probesRenumbered, sinkUnavailable, backlogGrowing, uploadBudgetLow,
         uploadNotBegun, topicsCollide, readingsRefused,
         readingsEvicted,
         readingsDamaged,
@@ -381,7 +390,7 @@ package struct ConditionKind: Hashable, Sendable {
         requirementUnknown, protectionMissing, alarmUnable, inputMissing, controlUnable, controlOverrun,
         clocksDisagree, alarmSilenced, alarmWithoutNotifier,
         alarmActive, peerNotDurable, ringDamaged, fileRepaired, sharingDoubtful, deviceStale, deviceRejected,
-        deviceEmpty, sendersMixed, pathAmbiguous, valuesRejected,
+        deviceEmpty, probeReplaced, sendersMixed, pathAmbiguous, valuesRejected,
         rateExceeded, entityUnreadable, matchesNothing, configurationDiffers, polledTwice, inputUnusable, retiredInUse,
         gatewayCrashed, messageSetAside,
         adjustmentIgnored, notificationsLost, rulesOverrun, stampsUnverified, notifierUnconfirmed,
@@ -404,7 +413,7 @@ extension ConditionKind {
             .site: [
                 peerMissing, sinkUnavailable, brokerUnavailable, siteAddressUnheld, notifierFailing, deviceUnreadable,
                 alarmUnable, inputMissing, messageSetAside, backlogGrowing, certificateExpiring, notifierBudgetUsed,
-                loopFailed, messagesLost, bridgeOffline, subscriptionRefused,
+                loopFailed, messagesLost, bridgeOffline, subscriptionRefused, probesRenumbered, probeReplaced,
             ],
             .gateway: [
                 readingsRefused, readingsEvicted, readingsDamaged, readingsDropped, diskNotWritable, diskHung,

@@ -87,3 +87,8 @@ struct EquipmentFailure: Hashable, Sendable {
     var isAbsence: Bool { kind == .silent || kind == .unanswered }
     var device: String { isOfSensor ? String(name[..<(name.lastIndex(of: "/") ?? name.endIndex)]) : name }
 }
+
+extension Fault {
+    /// It is `false` for the news of a single event, which needs no second message.
+    var hasEnd: Bool { !isOfKind(.probeReplaced) }
+}

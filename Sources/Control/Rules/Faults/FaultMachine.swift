@@ -441,7 +441,7 @@ struct FaultMachine: Sendable {
         _ all: [Fault], isActive: Bool, lasted: Duration? = nil, waited: Duration = .zero, isGuess: Bool = false,
         stillWrong: [String] = [], to notifier: RuleSet.Notifier, _ step: inout Step
     ) {
-        let faults = all.distinct(by: \.id)
+        let faults = all.filter { isActive || $0.hasEnd }.distinct(by: \.id)
         guard !faults.isEmpty else { return }
         // For a program, a condition lasts while any device causes it.
         let open =

@@ -21,7 +21,7 @@ struct Symptom: Sendable {
         (.siteAddressUnheld, [.brokerUnavailable, .commandsUnavailable]),
         (.brokerUnavailable, [.commandsUnavailable]),
         (.sinkUnavailable, [.sinkUnavailable, .backlogGrowing, .notifierFailing]),
-        (.bridgeOffline, []), (.loopFailed, []), (.deviceUnreadable, []),
+        (.bridgeOffline, []), (.loopFailed, []), (.probesRenumbered, []), (.deviceUnreadable, []),
     ]
 
     /// A slow sensor was last heard some time before the event.
@@ -52,6 +52,7 @@ struct Symptom: Sendable {
             if isNamed, theirs.isOfSensor || theirs.isAbsence { return true }
             guard theirs.device == fault.subject else { return false }
             return fault.isOfKind(.deviceUnreadable) || fault.isOfKind(.loopFailed) && beganWith(other)
+                || fault.isOfKind(.probesRenumbered) && !theirs.isAbsence
         case (let own?, nil):
             if fault.hasSameCondition(as: other.fault), other.fault.text.contains(own.name),
                 !fault.isOfKind(.relayUnproven)

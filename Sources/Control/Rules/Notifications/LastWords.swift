@@ -165,7 +165,7 @@ extension SiteNotification {
         if alarm != nil, saysActive { kept[Self.causeKey] = Self.cause(in: members) }
         let record = SiteNotification(notifier: notifier, notifierName: notifierName, alarm: alarm, members: kept)
         if let alarm { return alarm.owner == nil || primary != nil ? [record] : [] }
-        return faults.map { fault in
+        return faults.filter(\.hasEnd).map { fault in
             var word = record
             word.faults = [fault]
             return word

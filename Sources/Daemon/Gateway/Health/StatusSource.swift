@@ -59,7 +59,7 @@ struct StatusSource: Sendable {
         let pollers = otherPollers
         let retirements = context.sharedCatalogue.retirements
         for (id, entry) in entries where pollers[id.rawValue] == nil && !retirements.contains(id) {
-            faults.add(id, await entry.device.health)
+            faults.add(id, await entry.device.health, now: context.clock.now)
         }
         faults.unreadable += context.directory.failures
         faults.announcements = brokers.discoveryLinks.faults

@@ -104,6 +104,7 @@ package final class Gateway: Sendable {
     /// gives up.
     package func run() async throws {
         await values.restore()
+        await devices.restoreProbeFaults()
         await devices.signsOfLife.restore()
         await devices.meters.restore()
         catalogue.restore()

@@ -1,4 +1,5 @@
 package import Devices
+package import Environment
 package import Model
 
 /// What is wrong with the devices of a gateway. Each list is sorted by name.
@@ -15,18 +16,26 @@ package struct DeviceFaults: Sendable {
     /// Devices with a path that may mean two elements of a list.
     package var ambiguous: [(device: DeviceID, notice: DeviceNotice)] = []
     package var failedLoops: [(device: DeviceID, fault: Rejection)] = []
+    package var renumberedProbes: [(device: DeviceID, fault: String)] = []
+    package var replacedProbes: [(device: DeviceID, notice: DeviceNotice)] = []
     package var lastRejections: [DeviceID: Rejection] = [:]
     /// Announcements that give no device or not all of its values, by their topics.
     package var announcements: [(topic: String, fault: Rejection)] = []
 
     /// Some devices send a state or two before their first value.
     private static let emptyLimit = 3
+    /// A replaced probe is shown for this time, which is longer than the usual `fault_delay`.
+    private static let replacementTime: Duration = .seconds(900)
 
     package init() {}
 
-    package mutating func add(_ device: DeviceID, _ health: DeviceHealth) {
+    package mutating func add(_ device: DeviceID, _ health: DeviceHealth, now: MonotonicInstant) {
         if health.isStale { stale.append(device) }
         if let fault = health.failedLoop { failedLoops.append((device, fault)) }
+        if let fault: String = health.renumberedProbes { renumberedProbes.append((device, fault)) }
+        if let (notice, time) = health.replacedProbe, time.duration(to: now) < Self.replacementTime {
+            replacedProbes.append((device, notice))
+        }
         switch health.mixing {
         case nil: break
         case let notice? where notice.isAboutPath: ambiguous.append((device, notice))
@@ -45,9 +54,24 @@ package struct DeviceFaults: Sendable {
     }
 
     /// Devices whose rejections have a condition of their own.
-    var reported: Set<DeviceID> { Set((unreadable + rejected + failedLoops).map(\.device)) }
+    var reported: Set<DeviceID> {
+        Set((unreadable + rejected + failedLoops).map(\.device) + renumberedProbes.map(\.device))
+    }
 
-    var conditions: [Condition] {
+    var conditions: [Condition] { conditionsOfMessages + conditionsOfProbes }
+
+    private var conditionsOfProbes: [Condition] {
+        renumberedProbes.conditions(.probesRenumbered, others: { "\($0) more devices have renumbered their probes" }) {
+            device, fault in
+            Condition(.probesRenumbered, device.rawValue, "device \(device): \(fault)")
+        }
+            + replacedProbes.conditions(.probeReplaced, others: { "\($0) more devices have a new probe" }) {
+                device, notice in
+                Condition(.probeReplaced, device.rawValue, "device \(device): \(notice)")
+            }
+    }
+
+    private var conditionsOfMessages: [Condition] {
         unreadable.conditions(.deviceUnreadable, others: { "no message of \($0) more devices can be read" }) {
             device, fault in
             Condition(.deviceUnreadable, device.rawValue, "no message of device \(device) can be read: \(fault.detail)")

@@ -51,6 +51,12 @@ package actor Device {
             state.process(messages, now: now, crashGuard: crashGuard, stored: newest, memory: retainedMemory))
     }
 
+    /// Restores the faults that the stored readings show, before the device's first message.
+    package func restore(from stored: [Reading]) { state.recall(stored, for: []) }
+
+    /// See ``DeviceState/acceptProbeOrder()``.
+    package func acceptProbeOrder() { state.acceptProbeOrder() }
+
     /// See ``DeviceState/process(samples:now:)``.
     package func process(samples: [Sample], now: MonotonicInstant) -> DeviceOutcome {
         reported(state.process(samples: samples, now: now))

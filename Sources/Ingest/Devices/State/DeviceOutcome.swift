@@ -55,6 +55,8 @@ package enum DeviceNotice: Hashable, Sendable, CustomStringConvertible {
     case ambiguousPath(NumberedPath, other: String)
     /// A new element of a list continues the series of one that has left.
     case elementReplaced(series: String, former: String, new: ElementName)
+    /// A probe with an unknown id continues the series of another.
+    case probeReplaced(name: String, old: String, new: String)
     case typeChanged(metric: String)
     /// Values that do not fit the type of their series go to another.
     case otherType(metric: String, sibling: String)
@@ -87,6 +89,8 @@ package enum DeviceNotice: Hashable, Sendable, CustomStringConvertible {
         case .elementReplaced(let series, let former, let new):
             "\(excerpt(new.selector.utf8)) continues the series \(series) of \(excerpt(former.utf8)): "
                 + "reload if it replaces that one, or select the elements in `paths`"
+        case .probeReplaced(let name, let old, let new):
+            "the new probe \(excerpt(new.utf8)) replaces \(excerpt(old.utf8)), and continues the series of \(name)"
         case .otherType(let metric, let sibling):
             "values of \(metric) that have another type than that series are stored as \(sibling)"
         case .typeChanged(let metric):
@@ -158,6 +162,10 @@ package struct DeviceHealth: Sendable {
     package let mixing: DeviceNotice?
     /// The fault of a current loop whose last value is `bad`.
     package var failedLoop: Rejection?
+    /// Says which probes have the names of others; `nil` if none has.
+    package var renumberedProbes: String?
+    /// The last replacement of a probe since the start.
+    package var replacedProbe: (notice: DeviceNotice, at: MonotonicInstant)?
     /// The last retained boolean `state`, and when it has arrived. A bridge says by it whether it is online.
     package var retainedState: (isOnline: Bool, time: UnixTime)?
 }

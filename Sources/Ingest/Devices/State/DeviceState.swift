@@ -26,6 +26,8 @@ package struct DeviceState: Sendable {
     private var hasDecoded = false
     private var times = MessageTimes()
     private var screen = ValueScreen()
+    private var probes: ProbeNames = ProbeNames()
+    private var replacedProbe: (notice: DeviceNotice, at: MonotonicInstant)?
     private var source: SourceWatch
     private var declared: DeclaredTraits
     /// Retained values that are later than the readings of their series, by slot.
@@ -77,14 +79,20 @@ package struct DeviceState: Sendable {
     // MARK: Input
 
     /// `true` if ``recall(_:for:)`` should come before these messages.
-    package func needsRecall(for messages: [RoutedMessage]) -> Bool { screen.needsRecall(for: messages) }
+    package func needsRecall(for messages: [RoutedMessage]) -> Bool {
+        screen.needsRecall(for: messages) || probes.needsRecall
+    }
 
-    /// Learns the types and units of the stored series, and which element of a list or endpoint has which.
+    /// Learns the types and units of the stored series, and which probe, element of a list or endpoint has which.
     ///
     /// - Parameter stored: The newest reading of each series of this device, the oldest first.
     package mutating func recall(_ stored: [Reading], for messages: [RoutedMessage]) {
+        if !screen.hasRecalled || probes.needsRecall { probes.recall(stored) }
         screen.recall(stored, for: messages)
     }
+
+    /// Accepts the present names of renumbered probes, from their next message on.
+    package mutating func acceptProbeOrder() { probes.acceptOrder() }
 
     /// `true` if ``recallClock(_:)`` should come before these messages.
     func needsClock(for messages: [RoutedMessage]) -> Bool {
@@ -126,6 +134,7 @@ package struct DeviceState: Sendable {
                 decoded.measurements = decoded.asBatch
                 decoded.elements = []
             }
+            if !decoded.probes.isEmpty { checkProbes(in: &decoded, of: input, &outcome, now) }
             if let notice = screen.apply(to: &decoded, of: input, series), mixing == nil {
                 mixing = notice
                 outcome.notices.append(notice)
@@ -156,6 +165,14 @@ package struct DeviceState: Sendable {
             outcome.ends.append(outcome.readings.count)
         }
         return finished(outcome, now)
+    }
+
+    private mutating func checkProbes(
+        in decoded: inout Decoded, of input: RoutedMessage, _ outcome: inout DeviceOutcome, _ now: MonotonicInstant
+    ) {
+        let notices: [DeviceNotice] = probes.apply(to: &decoded, isRetained: input.message.isRetained)
+        outcome.notices += notices
+        if let last: DeviceNotice = notices.last { replacedProbe = (last, now) }
     }
 
     private func isBatch(_ decoded: Decoded, _ input: RoutedMessage) -> Bool {
@@ -275,6 +292,8 @@ package struct DeviceState: Sendable {
                 continue
             }
             if let origin = decoded.origin { note(origin, of: slot, &outcome) }
+            // ``ProbeNames`` has judged the ids.
+            if !decoded.probes.isEmpty { series[slot].identifiesSender = false }
             let time = measurement.timing == .current ? nil : MessageTimes.time(of: measurement, input)
             let isUndated = time == nil && MessageTimes.isHistory(measurement, of: decoded, input)
             let reading = Reading(
@@ -548,6 +567,7 @@ package struct DeviceState: Sendable {
         mayHaveNewerCopies = true
         times.isClockCurrent = false
         source.forgetFailures()
+        probes.leaveToPeer()
         failedLoops = [:]
         guard staleSince != nil else { return nil }
         staleSince = nil
@@ -584,7 +604,8 @@ package struct DeviceState: Sendable {
             lastRejection: isAsleep ? nil : lastRejection?.rejection, isUnreadable: unreadable != nil && !isAsleep,
             hasDecoded: hasDecoded || lastReadingAt != nil, emptyMessages: emptyMessages,
             isStale: staleSince != nil, activeAt: lastReadingAt, activeOnPeerAt: activeOnPeerAt, mixing: mixing,
-            failedLoop: failedLoops.min { $0.key < $1.key }?.value, retainedState: retainedState)
+            failedLoop: failedLoops.min { $0.key < $1.key }?.value, renumberedProbes: probes.fault,
+            replacedProbe: replacedProbe, retainedState: retainedState)
     }
 
     /// Retained values that are later than the readings of their series, as far as this gateway knows.

@@ -10,6 +10,8 @@ struct ValueScreen: Sendable {
     /// Places are recalled as late as possible, as another gateway may assign them until this one takes over.
     private var hasRecalledPlaces = false
 
+    var hasRecalled: Bool { stored != nil }
+
     /// `true` if the values of these messages may depend on stored ones that were not recalled yet.
     func needsRecall(for messages: [RoutedMessage]) -> Bool { stored == nil || needsPlaces(for: messages) }
 
