@@ -123,6 +123,13 @@ package struct Rejection: Error, Hashable, Sendable {
 /// The result of decoding one message. One bad member does not affect the others, so a message can have both
 /// measurements and rejections.
 package struct Decoded: Hashable, Sendable {
+    /// How a line with the names of columns compares with the declared ones.
+    package enum Heading: Hashable, Sendable {
+        case fitting
+        /// A declared name stands in another column.
+        case reordered(sent: [String], declared: [String])
+    }
+
     package var measurements: [Measurement]
     package var rejections: [Rejection]
     /// Configured paths that the message lacks. This is no fault: many devices send some values only now and then.
@@ -157,6 +164,7 @@ package struct Decoded: Hashable, Sendable {
     package var hasEndpoints = false
     /// The probes that have stated their ids. See ``ProbeNames``.
     package var probes: [Probe] = []
+    package var heading: Heading?
 
     package init(measurements: [Measurement] = [], rejections: [Rejection] = [], missing: [PathSetting] = []) {
         self.measurements = measurements

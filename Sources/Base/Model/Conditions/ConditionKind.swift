@@ -329,6 +329,10 @@ package struct ConditionKind: Hashable, Sendable {
     package static let pathAmbiguous = ConditionKind(
         "path-ambiguous", .warning, "A number in `paths` may mean two elements of a list.",
         remedy: "write the element as in probes.id=1.t, or its position as in probes.#1.t, and reload")
+    package static let columnsReordered = ConditionKind(
+        "columns-reordered", .warning,
+        "A header line has the names of `columns` in another order, so values may be in the wrong series.",
+        remedy: "write the device's order in `columns`, and reload")
     package static let valuesRejected = ConditionKind(
         "values-rejected", .warning, "Some messages or values were rejected recently.",
         remedy: "covey devices shows the last error of each device")
@@ -373,7 +377,8 @@ package struct ConditionKind: Hashable, Sendable {
         statisticsFailing,
         brokerUnavailable, subscriptionRefused, bridgeOffline,
         brokerSilent,
-        messagesDoubled, messagesLost, deviceUnreadable, loopFailed, probesRenumbered, sinkUnavailable, backlogGrowing, uploadBudgetLow,
+        messagesDoubled, messagesLost, deviceUnreadable, loopFailed, probesRenumbered, sinkUnavailable, backlogGrowing,
+        uploadBudgetLow,
         uploadNotBegun, topicsCollide, readingsRefused,
         readingsEvicted,
         readingsDamaged,
@@ -390,7 +395,7 @@ package struct ConditionKind: Hashable, Sendable {
         requirementUnknown, protectionMissing, alarmUnable, inputMissing, controlUnable, controlOverrun,
         clocksDisagree, alarmSilenced, alarmWithoutNotifier,
         alarmActive, peerNotDurable, ringDamaged, fileRepaired, sharingDoubtful, deviceStale, deviceRejected,
-        deviceEmpty, probeReplaced, sendersMixed, pathAmbiguous, valuesRejected,
+        deviceEmpty, probeReplaced, sendersMixed, pathAmbiguous, columnsReordered, valuesRejected,
         rateExceeded, entityUnreadable, matchesNothing, configurationDiffers, polledTwice, inputUnusable, retiredInUse,
         gatewayCrashed, messageSetAside,
         adjustmentIgnored, notificationsLost, rulesOverrun, stampsUnverified, notifierUnconfirmed,

@@ -11,11 +11,13 @@ struct ColumnsDecoder: Decoder {
     func decode(_ message: Message) -> Decoded {
         Decoded { () throws(Rejection) in
             let lines = try PlainValue.content(of: message).split(separator: 0x0A)
-            let rows = try lines.map { (line) throws(Rejection) in try cells(of: line) }.filter { !isHeading($0) }
+            let all: [[[UInt8]]] = try lines.map { (line) throws(Rejection) in try cells(of: line) }
+            let rows = all.filter { !isHeading($0) }
             guard rows.count < 2 else {
                 throw Rejection(.malformed, "the message has \(rows.count) rows of values: send one at a time")
             }
             var decoded = Decoded()
+            decoded.heading = all.last(where: isHeading).map(comparison)
             for (metric, cell) in zip(settings.columns, rows.first ?? []) where !metric.isEmpty {
                 if cell.isEmpty || PlainValue.isAbsence(cell) {
                     decoded.dropped.add(1, .noValue)
@@ -46,6 +48,15 @@ struct ColumnsDecoder: Decoder {
             throw Rejection(.malformed, "\(excerpt(line)) has \(cells.count) columns, but `columns` has \(count)")
         }
         return cells
+    }
+
+    private func comparison(withHeading cells: [[UInt8]]) -> Decoded.Heading {
+        let sent: [String] = cells.map { String(decoding: $0, as: UTF8.self) }
+        let names: [String] = sent.map { $0.lowercased() }
+        let hasMoved: Bool = zip(settings.columns.map { $0.lowercased() }, names).contains { declared, name in
+            declared != name && names.contains(declared)
+        }
+        return hasMoved ? .reordered(sent: sent, declared: settings.columns) : .fitting
     }
 
     /// Loggers print the names of their columns when they start.

@@ -18,6 +18,7 @@ package struct DeviceFaults: Sendable {
     package var failedLoops: [(device: DeviceID, fault: Rejection)] = []
     package var renumberedProbes: [(device: DeviceID, fault: String)] = []
     package var replacedProbes: [(device: DeviceID, notice: DeviceNotice)] = []
+    package var reorderedColumns: [(device: DeviceID, notice: DeviceNotice)] = []
     package var lastRejections: [DeviceID: Rejection] = [:]
     /// Announcements that give no device or not all of its values, by their topics.
     package var announcements: [(topic: String, fault: Rejection)] = []
@@ -36,6 +37,7 @@ package struct DeviceFaults: Sendable {
         if let (notice, time) = health.replacedProbe, time.duration(to: now) < Self.replacementTime {
             replacedProbes.append((device, notice))
         }
+        if let notice: DeviceNotice = health.reorderedColumns { reorderedColumns.append((device, notice)) }
         switch health.mixing {
         case nil: break
         case let notice? where notice.isAboutPath: ambiguous.append((device, notice))
@@ -58,9 +60,9 @@ package struct DeviceFaults: Sendable {
         Set((unreadable + rejected + failedLoops).map(\.device) + renumberedProbes.map(\.device))
     }
 
-    var conditions: [Condition] { conditionsOfMessages + conditionsOfProbes }
+    var conditions: [Condition] { conditionsOfMessages + conditionsOfNames }
 
-    private var conditionsOfProbes: [Condition] {
+    private var conditionsOfNames: [Condition] {
         renumberedProbes.conditions(.probesRenumbered, others: { "\($0) more devices have renumbered their probes" }) {
             device, fault in
             Condition(.probesRenumbered, device.rawValue, "device \(device): \(fault)")
@@ -68,6 +70,10 @@ package struct DeviceFaults: Sendable {
             + replacedProbes.conditions(.probeReplaced, others: { "\($0) more devices have a new probe" }) {
                 device, notice in
                 Condition(.probeReplaced, device.rawValue, "device \(device): \(notice)")
+            }
+            + reorderedColumns.conditions(.columnsReordered, others: { "\($0) more devices have another header" }) {
+                device, notice in
+                Condition(.columnsReordered, device.rawValue, "device \(device): \(notice)")
             }
     }
 

@@ -57,6 +57,8 @@ package enum DeviceNotice: Hashable, Sendable, CustomStringConvertible {
     case elementReplaced(series: String, former: String, new: ElementName)
     /// A probe with an unknown id continues the series of another.
     case probeReplaced(name: String, old: String, new: String)
+    /// A header line has the declared names in another order.
+    case columnsReordered(sent: [String], declared: [String])
     case typeChanged(metric: String)
     /// Values that do not fit the type of their series go to another.
     case otherType(metric: String, sibling: String)
@@ -91,12 +93,16 @@ package enum DeviceNotice: Hashable, Sendable, CustomStringConvertible {
                 + "reload if it replaces that one, or select the elements in `paths`"
         case .probeReplaced(let name, let old, let new):
             "the new probe \(excerpt(new.utf8)) replaces \(excerpt(old.utf8)), and continues the series of \(name)"
+        case .columnsReordered(let sent, let declared):
+            "its header has the order \(Self.list(sent)), but `columns` has \(Self.list(declared))"
         case .otherType(let metric, let sibling):
             "values of \(metric) that have another type than that series are stored as \(sibling)"
         case .typeChanged(let metric):
             "the values of \(metric) have another type from now on; `kind` in `paths` fixes one"
         }
     }
+
+    private static func list(_ names: [String]) -> String { names.map { excerpt($0.utf8) }.joined(separator: ", ") }
 }
 
 /// The newest rejection since the last report, for the log.
@@ -166,6 +172,8 @@ package struct DeviceHealth: Sendable {
     package var renumberedProbes: String?
     /// The last replacement of a probe since the start.
     package var replacedProbe: (notice: DeviceNotice, at: MonotonicInstant)?
+    /// The notice about the last header line, if that contradicts `columns`.
+    package var reorderedColumns: DeviceNotice?
     /// The last retained boolean `state`, and when it has arrived. A bridge says by it whether it is online.
     package var retainedState: (isOnline: Bool, time: UnixTime)?
 }

@@ -38,6 +38,7 @@ package struct DeviceState: Sendable {
     /// Number of messages that lacked each configured path, while the path has never had a value.
     private var absences: [String: Int] = [:]
     private var mixing: DeviceNotice?
+    private var reorderedColumns: DeviceNotice?
     /// See ``DeviceHealth/retainedState``.
     private var retainedState: (isOnline: Bool, time: UnixTime)?
     /// By metric.
@@ -71,6 +72,7 @@ package struct DeviceState: Sendable {
         source.adopt(policy)
         declared.replace(rules: policy.rules)
         mixing = nil
+        reorderedColumns = nil
         failedLoops = [:]
         series.forgetSenders()
         screen.forgetPaths()
@@ -135,6 +137,7 @@ package struct DeviceState: Sendable {
                 decoded.elements = []
             }
             if !decoded.probes.isEmpty { checkProbes(in: &decoded, of: input, &outcome, now) }
+            if let heading: Decoded.Heading = decoded.heading { note(heading, &outcome) }
             if let notice = screen.apply(to: &decoded, of: input, series), mixing == nil {
                 mixing = notice
                 outcome.notices.append(notice)
@@ -173,6 +176,12 @@ package struct DeviceState: Sendable {
         let notices: [DeviceNotice] = probes.apply(to: &decoded, isRetained: input.message.isRetained)
         outcome.notices += notices
         if let last: DeviceNotice = notices.last { replacedProbe = (last, now) }
+    }
+
+    private mutating func note(_ heading: Decoded.Heading, _ outcome: inout DeviceOutcome) {
+        guard case .reordered(let sent, let declared) = heading else { return reorderedColumns = nil }
+        let notice: DeviceNotice = .columnsReordered(sent: sent, declared: declared)
+        if exchange(&reorderedColumns, with: notice) != notice { outcome.notices.append(notice) }
     }
 
     private func isBatch(_ decoded: Decoded, _ input: RoutedMessage) -> Bool {
@@ -605,7 +614,7 @@ package struct DeviceState: Sendable {
             hasDecoded: hasDecoded || lastReadingAt != nil, emptyMessages: emptyMessages,
             isStale: staleSince != nil, activeAt: lastReadingAt, activeOnPeerAt: activeOnPeerAt, mixing: mixing,
             failedLoop: failedLoops.min { $0.key < $1.key }?.value, renumberedProbes: probes.fault,
-            replacedProbe: replacedProbe, retainedState: retainedState)
+            replacedProbe: replacedProbe, reorderedColumns: reorderedColumns, retainedState: retainedState)
     }
 
     /// Retained values that are later than the readings of their series, as far as this gateway knows.
