@@ -4,7 +4,7 @@ import Gateway
 import Glibc
 import Posix
 import Settings
-import TOMLConfiguration
+package import TOMLConfiguration
 
 /// Both limits together stay below the 15 s after which people press Ctrl-C.
 private let gatewayLimit = Duration.seconds(2)
@@ -54,4 +54,12 @@ package func examine(configuration path: String) async -> [Finding] {
         findings += gateway.findings(configuration: path) + (await Check.runAll(checks, within: checkLimit))
         return path == ServiceCommand.configuration ? findings + DriverDropIn.findings(configuration) : findings
     }
+}
+
+/// Returns a finding for each file of the configuration at `path` that the gateway's user cannot read.
+package func unreadableFiles(of configuration: GatewayConfiguration, at path: String) -> [Finding] {
+    let account: Account = Account.ofGateway(socket: configuration.api.socket, configuration: path)
+    // The loader has read them with this process's rights.
+    guard account.user != geteuid() else { return [] }
+    return MachineChecks(configuration: configuration, account: account).unreadableFiles
 }

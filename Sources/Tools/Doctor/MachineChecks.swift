@@ -52,8 +52,8 @@ struct MachineChecks: Sendable {
 
     private var isService: Bool { account.name == "covey" && configuration.folder == "/etc/covey" }
 
-    /// Files and GPIO chips that the gateway's user cannot use.
-    private var permissions: [Finding] {
+    /// The configured files that the gateway's user cannot read.
+    var unreadableFiles: [Finding] {
         var findings: [Finding] = []
         for path in configuration.files {
             guard let ownership = Account.Ownership(of: path) else { continue }
@@ -72,6 +72,12 @@ struct MachineChecks: Sendable {
                         remedy: "sudo chown root:\(account.name) \(path) && sudo chmod 640 \(path)"))
             }
         }
+        return findings
+    }
+
+    /// Files and GPIO chips that the gateway's user cannot use.
+    private var permissions: [Finding] {
+        var findings: [Finding] = unreadableFiles
         for path in configuration.chipPaths {
             guard let ownership = Account.Ownership(of: path), !account.has([.read, .write], on: ownership) else {
                 continue

@@ -1,6 +1,8 @@
 import ArgumentParser
 import Commissioning
+import ConnectorKit
 import Console
+import Doctor
 import Gateway
 import HTTPClient
 import Model
@@ -20,6 +22,9 @@ struct CheckCommand: ParsableCommand {
 
     @Flag(help: "The file is a site file.")
     var site = false
+
+    /// The exit code stays 0, as the service may have further groups, which this command cannot see.
+    private static let unreadableVerdict: String = "the file is valid, but the service cannot read all that it names"
 
     func validate() throws {
         if site, show { throw ValidationError("--show is for the configuration of a gateway, not for a site file") }
@@ -46,10 +51,14 @@ struct CheckCommand: ParsableCommand {
                 try output.flush()
                 throw ExitCode(Failure.Code.unhealthy.rawValue)
             }
+            let unreadable: [String] = unreadableFiles(of: configuration, at: config).map { finding in
+                printable("\(config): \(finding.text)" + (finding.remedy.map { ": " + $0 } ?? ""))
+            }
+            for line in unreadable { printMessage(line) }
             if show {
                 try output.write(GatewayConfiguration.describe(SettingsFile(path: config)))
             } else {
-                try output.line("\(config): no errors")
+                try output.line("\(config): " + (unreadable.isEmpty ? "no errors" : Self.unreadableVerdict))
                 for sentence in configuration.advice + configuration.installationAdvice { try output.line(sentence) }
                 for condition in configuration.expiringCertificates(at: wallNow()) {
                     try output.line(printable(condition.text))
