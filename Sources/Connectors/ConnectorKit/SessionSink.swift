@@ -43,6 +43,8 @@ package struct SessionContext: Sendable {
     }
 
     package var peers = Peers()
+    /// Returns the series whose newest value has ended, as by a last will or a failed probe.
+    package var ended: @Sendable () async -> Set<Series> = { [] }
     package let gateway: String
     /// The gateway's name in topics and ids. It has that of the site if other sites use the broker.
     package var publicName: String

@@ -38,6 +38,8 @@ struct HomeAssistantEntity {
     /// That of an entity which the series may have had with another type.
     var otherComponent: String { kind == .flag ? "sensor" : "binary_sensor" }
     var stateTopic: String { "covey-values/\(id)" }
+    /// It says whether the value of this series still holds.
+    var valueAvailabilityTopic: String { stateTopic + "/current" }
 
     func state(of item: NativeBatch.Item) -> [UInt8] {
         guard item.quality != .bad else { return Self.unknown }

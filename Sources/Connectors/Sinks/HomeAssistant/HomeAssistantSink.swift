@@ -11,7 +11,8 @@ package import Uploads
 /// Announces each series to Home Assistant, and publishes its current value. Home Assistant cannot be given the past,
 /// so a batch only says which series have changed, and an old one never replaces a newer value.
 ///
-/// An entity is available while the gateway that has announced it is online, and its device is not silent.
+/// An entity is available while the gateway that has announced it is online, and its device is not silent. With
+/// `show_unavailable`, its own value must not have ended either.
 package actor HomeAssistantSink: SessionSink {
     /// Why a value is published.
     private enum Occasion {
@@ -55,6 +56,10 @@ package actor HomeAssistantSink: SessionSink {
     /// What was published for each device on this connection.
     private var isAvailable: [DeviceID: Bool] = [:]
 
+    private let showsEnds: Bool
+    /// With ``showsEnds``, what was published for each announced series on this connection.
+    private var isCurrent: [Series: Bool] = [:]
+
     /// Overdue series of living devices, which are published as unknown.
     private var unknown: Set<Series> = []
     private let startedAt: UnixTime
@@ -66,7 +71,11 @@ package actor HomeAssistantSink: SessionSink {
     /// overflows.
     private static let window = 32
 
-    package init(_ context: SessionContext, prefix: String, classes: HomeAssistantClasses = HomeAssistantClasses()) {
+    package init(
+        _ context: SessionContext, prefix: String, classes: HomeAssistantClasses = HomeAssistantClasses(),
+        showsEnds: Bool = false
+    ) {
+        self.showsEnds = showsEnds
         self.classes = classes
         startedAt = context.now()
         self.context = context
@@ -133,16 +142,37 @@ package actor HomeAssistantSink: SessionSink {
         defer { turn.leave() }
         guard link.connectionAge != nil, !isAvailable.isEmpty else { return }
         _ = await publishAvailability(of: Set(isAvailable.keys), living: livingSeries())
+        if showsEnds { _ = await publishEnds(of: Array(isCurrent.keys), ended: context.ended()) }
+    }
+
+    private func publishEnds(of series: [Series], ended: Set<Series>) async -> SendOutcome {
+        await forEach(series.filter { isCurrent[$0] != !ended.contains($0) }.sorted()) {
+            await self.publish(series: $0, isCurrent: !ended.contains($0))
+        }
+    }
+
+    private func publish(series: Series, isCurrent current: Bool) async -> SendOutcome {
+        let entity: HomeAssistantEntity = HomeAssistantEntity(series, kind: .number, gateway: owner(of: series.device))
+        let payload: [UInt8] = Array((current ? "online" : "offline").utf8)
+        let outcome: SendOutcome = await retain(payload, at: entity.valueAvailabilityTopic)
+        if outcome == .accepted { isCurrent[series] = current }
+        return outcome
     }
 
     private func publish(_ changed: Set<Series>?, for occasion: Occasion) async -> SendOutcome {
         await turn.enter()
         defer { turn.leave() }
-        if changed == nil { (announced, isAvailable) = ([], [:]) }
+        if changed == nil {
+            announced = []
+            isAvailable = [:]
+            isCurrent = [:]
+        }
         let items = await context.latest(changed, true)
         if items.isEmpty { return .omitted }
         let devices = Dictionary(grouping: items, by: \.series.device)
         let living = devices.keys.allSatisfy { isAvailable[$0] == true } ? [] : await livingSeries()
+        let needsEnds: Bool = showsEnds && items.contains { isCurrent[$0.series] != true }
+        let ended: Set<Series> = needsEnds ? await context.ended() : []
         // On a slow link, the first devices need not wait for the announcements of all.
         for group in Self.groups(of: devices) {
             var outcome = await forEach(group) { await self.publish(item: $0, for: occasion) }
@@ -150,6 +180,7 @@ package actor HomeAssistantSink: SessionSink {
             // Afterwards, so that the last value from before a silence does not return for a moment.
             let unavailable = Set(group.map(\.series.device)).filter { isAvailable[$0] != true }
             outcome = await publishAvailability(of: unavailable, living: living)
+            if needsEnds, outcome == .accepted { outcome = await publishEnds(of: group.map(\.series), ended: ended) }
             guard outcome == .accepted else { return outcome }
         }
         return .accepted
@@ -229,7 +260,8 @@ package actor HomeAssistantSink: SessionSink {
         var messages = isDoubtful ? [] : [(entity.stateTopic, entity.state(of: item))]
         unknown.remove(series)
         if !announced.contains(series) {
-            let availability = [presence, HomeAssistantEntity.availabilityTopic(of: series.device, gateway: owner)]
+            var availability = [presence, HomeAssistantEntity.availabilityTopic(of: series.device, gateway: owner)]
+            if showsEnds { availability.append(entity.valueAvailabilityTopic) }
             messages.insert(("\(prefix)/\(entity.otherComponent)/covey/\(entity.id)/config", []), at: 0)
             messages.append(
                 (

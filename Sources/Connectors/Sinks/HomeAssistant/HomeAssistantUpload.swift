@@ -13,6 +13,7 @@ struct HomeAssistantUpload: SinkConnector {
     let broker: String
     let prefix: String
     let classes: HomeAssistantClasses
+    let showsEnds: Bool
 
     init?(_ table: TableReader) {
         let broker = table.broker()
@@ -25,6 +26,10 @@ struct HomeAssistantUpload: SinkConnector {
                 "Sets the device class and state class of matching series, such as `{ \"meter/volume\" = \"water total_increasing\" }`."
             )
             ?? HomeAssistantClasses()
+        let showsUnavailable: Bool? = table.optional(
+            "show_unavailable", .flag, unset: "`false`", inSite: true,
+            "Shows an entity as unavailable while its value has ended, as after a last will or a probe's failure.")
+        showsEnds = showsUnavailable ?? false
         guard let broker else { return nil }
         self.broker = broker
     }
@@ -35,7 +40,7 @@ struct HomeAssistantUpload: SinkConnector {
     func identity(node: NodeID) -> String { localIdentity(node: node) }
 
     func makeSink(_ context: SinkContext) throws -> any Sink {
-        HomeAssistantSink(try context.requireSession(), prefix: prefix, classes: classes)
+        HomeAssistantSink(try context.requireSession(), prefix: prefix, classes: classes, showsEnds: showsEnds)
     }
 
     /// The check of the broker covers it. A message would change what the receiver shows.

@@ -65,6 +65,7 @@ extension GatewayContext {
         session.site = configuration.backendName(at: broker.name)
         session.publicName = qualifiedName(of: session.gateway, site: session.site)
         session.peers = peers(at: broker.name)
+        session.ended = { [self] in await endedSeries { $0.entry.owner == nil || isShared($0.reading.series.device) } }
         if !isDuty { session.peers.refresh = { [peerValues] in await peerValues.refresh() } }
         return session
     }
@@ -151,6 +152,17 @@ extension GatewayContext {
         return newestValues(of: core).filter { $0.isOfSite && wanted?.contains($0.reading.series) != false }.map {
             NativeBatch.Item($0.entry.stored, clock: core.ring.clock)
         }
+    }
+
+    /// Returns the series whose newest value has ended.
+    ///
+    /// - Parameter isShown: Selects the values that a receiver gets. Several gateways may have one of a series.
+    func endedSeries(where isShown: (NewestValue) -> Bool) async -> Set<Series> {
+        let core: GatewayCore = await self.core.read { $0 }
+        func time(_ value: NewestValue) -> UnixTime { core.ring.clock.time(of: value.reading.stamp).time }
+        let bySeries: [Series: [NewestValue]] = Dictionary(
+            grouping: newestValues(of: core).filter(isShown), by: \.reading.series)
+        return Set(bySeries.filter { $0.value.max { time($0) < time($1) }?.endedAt != nil }.keys)
     }
 
     /// The newest reading of each series and gateway that this ring has.

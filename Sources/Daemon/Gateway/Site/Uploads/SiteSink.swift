@@ -104,6 +104,7 @@ final class SiteSink: SessionSink {
             latest: { [self] series, _ in await latest(series) })
         session.site = context.configuration.backendName(at: broker.name)
         session.peers = context.peers(at: broker.name)
+        session.ended = { await context.endedSeries(where: \.isOfSite) }
         return session
     }
 
