@@ -19,7 +19,7 @@ package struct SeriesMeaning: Hashable, Sendable {
     /// `false` if only the kind suggests ``longestHold``.
     package let isHoldDeclared: Bool
     /// `true` for a resetting counter whose name says that it begins again each day.
-    let isDaily: Bool
+    package let isDaily: Bool
     /// `false` if only the name suggests the role.
     let isRoleDeclared: Bool
 

@@ -88,7 +88,7 @@ package struct BrokerTopics {
         let further = publications.filter { publication in
             !own.contains { narrowed[$0] == nil && Self.filter($0, covers: publication.filter) }
         }
-        let hasAnnouncedTopics = configuration.sources(at: broker).contains { $0.discovery != nil }
+        let hasAnnouncedTopics = configuration.sources(at: broker).contains(where: \.readsAnnouncedTopics)
         for (filter, equal) in Dictionary(grouping: further, by: \.filter)
         where hasAnnouncedTopics || !canClose(filter) {
             let named = Set(equal.flatMap(\.named)).filter(canClose).sorted()

@@ -18,17 +18,20 @@ package final class BrokerRoute: Sendable, Equatable {
     /// The announcement that the decoder was made from, if any.
     private let announced: DeviceCatalog.Feed?
     private let decoding: DecoderSettings
+    private let descriptions: TopicDescriptions?
 
     fileprivate init(
         topic: TopicRoute, device: DeviceConfiguration, kind: DecoderKind, decoding: DecoderSettings,
-        announced: DeviceCatalog.Feed? = nil
+        announced: DeviceCatalog.Feed? = nil, descriptions: TopicDescriptions? = nil
     ) {
         self.topic = topic
         self.device = device
         self.kind = kind
         self.announced = announced
         self.decoding = decoding
-        decoder = announced?.decoder(zone: decoding.zone) ?? kind.makeDecoder(decoding)
+        self.descriptions = descriptions
+        let reader: any Decoder = announced?.decoder(zone: decoding.zone) ?? kind.makeDecoder(decoding)
+        decoder = descriptions?.describing(reader, settings: decoding) ?? reader
         var naming: [String] = []
         if case .payload(let paths) = topic.naming { naming = ["device " + FingerprintText.list(paths)] }
         // Version 0.1 derives the fingerprint from these parts as well. Later settings are appended only if they are
@@ -53,7 +56,7 @@ package final class BrokerRoute: Sendable, Equatable {
     /// Decoders need no comparison, as they are made from these parts.
     package static func == (left: BrokerRoute, right: BrokerRoute) -> Bool {
         left.device == right.device && left.topic == right.topic && left.announced == right.announced
-            && left.decoding == right.decoding
+            && left.decoding == right.decoding && left.descriptions == right.descriptions
     }
 }
 
@@ -79,16 +82,19 @@ extension GatewayConfiguration {
     /// The routes of all devices on this broker. Throws for an invalid topic, which a loaded configuration does not
     /// have.
     ///
-    /// - Parameter announced: Returns the topics of the devices that a source has announced.
+    /// - Parameter catalog: Returns what a source has announced.
     package func routes(
-        from broker: String, announced: (AnnouncementSource) -> [DeviceCatalog.Feed] = { _ in [] }
+        from broker: String, catalog: (AnnouncementSource) -> DeviceCatalog = { DeviceCatalog($0) }
     ) throws -> [BrokerRoute] {
         let feed = BrokerConfiguration.feed(of: broker)
-        let timers: [DeadManTimer] = sources(at: broker).compactMap(\.commands?.reportedTimer)
+        let sources: [MQTTSource] = sources(at: broker)
+        let timers: [DeadManTimer] = sources.compactMap(\.commands?.reportedTimer)
+        let describing: [AnnouncementSource] = sources.filter(\.onlyDescribes).compactMap(\.discovery)
+        let descriptions: TopicDescriptions = TopicDescriptions(describing.map(catalog))
         return try devices.flatMap { device -> [BrokerRoute] in
-            guard let source = device.mqtt, source.broker == feed else { return [] }
+            guard let source = device.mqtt, source.broker == feed, !source.onlyDescribes else { return [] }
             if let discovery = source.discovery {
-                return announced(discovery).compactMap { feed in
+                return feeds(of: catalog(discovery), at: broker).compactMap { feed in
                     guard let id = device.deviceID(named: feed.device),
                         var topic = try? TopicRoute(filter: TopicFilter(feed.topic), id: id.rawValue)
                     else { return nil }
@@ -100,8 +106,22 @@ extension GatewayConfiguration {
             return try source.routes(id: device.id).map { route, decoding in
                 var decoding: DecoderSettings = decoding
                 if source.decoder == .shelly { decoding.deadManTimers = timers }
-                return BrokerRoute(topic: route, device: device, kind: source.decoder, decoding: decoding)
+                return BrokerRoute(
+                    topic: route, device: device, kind: source.decoder, decoding: decoding, descriptions: descriptions)
             }
         }
+    }
+
+    /// Returns the announced topics that become devices. With `describe`, these are only the ones that no entry reads.
+    package func feeds(of catalog: DeviceCatalog, at broker: String) -> [DeviceCatalog.Feed] {
+        let sources: [MQTTSource] = sources(at: broker)
+        guard sources.contains(where: { $0.onlyDescribes && $0.discovery == catalog.source }) else {
+            return catalog.feeds
+        }
+        let routes: [TopicRoute] = sources.flatMap(\.topics).compactMap {
+            try? TopicRoute(filter: TopicFilter($0), id: "reader")
+        }
+        var readers: TopicRouter = TopicRouter(routes: routes, roster: DeviceRegistry())
+        return catalog.feeds.filter { readers.routes(matching: $0.topic).isEmpty }
     }
 }

@@ -126,5 +126,7 @@ extension GatewayConfiguration {
     }
 
     /// The element with this id, which may contain `{device}`.
-    package func device(configuredAs id: String) -> DeviceConfiguration? { devices.first { $0.id == id } }
+    package func device(configuredAs id: String) -> DeviceConfiguration? {
+        devices.first { $0.id == id && $0.mqtt?.onlyDescribes != true }
+    }
 }

@@ -9,6 +9,9 @@ package import TOMLConfiguration
 package struct DiscoveryPlan: Hashable, Sendable {
     package let broker: BrokerConfiguration
     package let sources: [AnnouncementSource]
+    /// The sources that create devices. The others only describe values, so an entity that Covey cannot read is no
+    /// fault there.
+    package let deviceSources: Set<AnnouncementSource>
     /// Victron's devices publish only while they get keep-alive requests. These are the filters of their serial
     /// numbers.
     package let victronSerials: [String]
@@ -18,9 +21,12 @@ extension GatewayConfiguration {
     /// Also for brokers with Sparkplug devices, which must be asked for their births.
     package var discoveryPlans: [DiscoveryPlan] {
         brokers.compactMap { broker in
-            let feeds = sources(at: broker.name)
+            let feeds = self.sources(at: broker.name)
+            var sources: [AnnouncementSource] = []
+            for source in feeds.compactMap(\.discovery) where !sources.contains(source) { sources.append(source) }
             let plan = DiscoveryPlan(
-                broker: broker, sources: feeds.compactMap(\.discovery),
+                broker: broker, sources: sources,
+                deviceSources: Set(feeds.filter(\.readsAnnouncedTopics).compactMap(\.discovery)),
                 victronSerials: Set(
                     feeds.filter { $0.decoder == .victron }.flatMap(\.subscriptions).map(Self.victronSerial)
                 ).sorted())

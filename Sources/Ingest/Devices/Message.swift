@@ -144,6 +144,8 @@ package struct Decoded: Hashable, Sendable {
     package var sentOnChange: SentOnChange?
     /// What this format, template or announcement says about its metrics.
     package var traits: TraitTable?
+    /// What announcements say about the metrics, where another entry has read them. It yields to ``traits``.
+    package var descriptions: [String: SeriesTraits] = [:]
     /// `true` if the values were measured at the device's time, even when the message arrives much later.
     package var isTimeOfValues = false
     /// What was left out without being a fault.

@@ -7,6 +7,11 @@ package enum Units {
         unit.flatMap { $0.allSatisfy(\.isWhitespace) ? nil : UnitTable.symbol(of: $0) ?? $0 }
     }
 
+    /// Returns the unit if a series can have it, and otherwise `nil`.
+    package static func storable(_ unit: String) -> String? {
+        SeriesTable.fault(metric: "value", unit: unit) == nil ? unit : nil
+    }
+
     // MARK: Units by the names of a format
 
     /// The unit of the longest ending of `name` that the table has. Endings begin after `.` or `_`.

@@ -47,7 +47,7 @@ package struct DeviceProposal {
         let isRead = { (message: Message) in configured.contains { $0.match(message.topic) != nil } }
         self.configured = configured
         readTopics = messages.filter(isRead).map(\.topic)
-        hasDiscovery = sources.contains { $0.discovery != nil }
+        hasDiscovery = sources.contains(where: \.readsAnnouncedTopics)
         self.messages = messages.filter { Self.isPlain($0.topic) && !isRead($0) }
         let bridges = Self.bridges(self.messages)
         for base in bridges { addBridge(base) }

@@ -90,9 +90,12 @@ package struct DeviceCatalog: Equatable, Sendable {
         return json.bytes
     }
 
+    /// The values as they were announced, in the order of the announcements' topics.
+    var allEntities: [Entity] { entities.sorted { $0.key < $1.key }.flatMap(\.value) }
+
     /// Sorted by device and topic.
     package var feeds: [Feed] {
-        var all = entities.sorted { $0.key < $1.key }.flatMap(\.value)
+        var all = allEntities
         switch source.format {
         case .homeAssistant: all = all.distinctlyNamed
         case .tasmota: all = all.distinctTasmotaDevices

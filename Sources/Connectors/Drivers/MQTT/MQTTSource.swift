@@ -29,6 +29,8 @@ package struct MQTTSource: DriverConnector {
     package var commands: MQTTOutput?
     /// Set if announcements give the topics and say how to decode them.
     package var discovery: AnnouncementSource?
+    /// It is `true` if the announcements of ``discovery`` only describe the values that other entries read.
+    package var onlyDescribes: Bool = false
 
     package init?(_ table: TableReader) {
         let broker = table.broker()
@@ -47,6 +49,11 @@ package struct MQTTSource: DriverConnector {
                 "base_topic", .topic, default: format.defaultBase,
                 shown: "`homeassistant`, `zigbee2mqtt` or `tasmota/discovery`", inSite: true,
                 "The prefix of the discovery topics.")
+            let describes: Bool? = table.optional(
+                "describe", .flag, unset: "`false`", inSite: true,
+                "The entry creates no devices. Its announcements give units, kinds and display names to the values that other entries read, and no entry with the same `discover` reads those topics again."
+            )
+            onlyDescribes = describes ?? false
             return AnnouncementSource(format, base: base)
         }
         if discovery?.format == .tasmota { decoding.zone = ZoneFiles.local }
@@ -154,8 +161,12 @@ package struct MQTTSource: DriverConnector {
         (discovery?.filters ?? topics).compactMap { try? TopicFilter($0).subscription }
     }
 
+    /// It is `true` if announcements add topics to those of the configuration.
+    package var readsAnnouncedTopics: Bool { discovery != nil && !onlyDescribes }
+
     package var claims: [ResourceClaim] {
-        subscriptions.map { ResourceClaim(conflict: "two devices use the topic \($0) of broker \(broker)") }
+        guard !onlyDescribes else { return [] }
+        return subscriptions.map { ResourceClaim(conflict: "two devices use the topic \($0) of broker \(broker)") }
     }
 
     /// The route and decoder settings of each topic for the device with this id.

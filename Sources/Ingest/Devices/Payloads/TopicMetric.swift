@@ -39,6 +39,12 @@ package struct TopicMetric: Hashable, Sendable {
         let name = names.joined(separator: ".")
         return (1...Limits.metricNameBytes).contains(name.utf8.count) ? name : nil
     }
+
+    /// The metric of a payload's member, in a topic whose levels give this name.
+    func metric(_ member: String, after name: String) -> String {
+        if member == "value" { return name }
+        return isForValueOnly ? member : "\(name).\(member)"
+    }
 }
 
 /// Names the values of another decoder after their topic: `battery.voltage`, or only `battery` for a plain value or a
@@ -64,22 +70,17 @@ struct TopicMetricDecoder: Decoder {
         var decoded = decoder.decode(message)
         rename(&decoded.measurements, after: name)
         rename(&decoded.asBatch, after: name)
-        decoded.absent = decoded.absent.map { self.metric($0, after: name) }
+        decoded.absent = decoded.absent.map { naming.metric($0, after: name) }
         for index in decoded.elements.indices where !naming.isForValueOnly {
             decoded.elements[index].list = name + "." + decoded.elements[index].list
         }
         return decoded
     }
 
-    private func metric(_ member: String, after name: String) -> String {
-        if member == "value" { return name }
-        return naming.isForValueOnly ? member : "\(name).\(member)"
-    }
-
     private func rename(_ measurements: inout [Measurement], after name: String) {
         for (index, measurement) in measurements.enumerated()
         where !naming.isForValueOnly || measurement.metric == "value" {
-            let metric = metric(measurement.metric, after: name)
+            let metric = naming.metric(measurement.metric, after: name)
             measurements[index].metric = metric
             measurements[index].unit = units[metric] ?? measurement.unit
         }

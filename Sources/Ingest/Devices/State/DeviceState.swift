@@ -146,6 +146,7 @@ package struct DeviceState: Sendable {
             let before = exchange(&outcome.counts, with: DeviceCounts())
             outcome.rejections = []
             let earlierReports = outcome.sourceReports.count
+            declared.describe(decoded)
             let rules = input.rules.apply(to: &decoded)
             declared.add(decoded.traits, rules: input.rules)
             if let time: Microseconds = input.takenOverAt { leaveToPeer(topic: input.message.topic, at: time) }
@@ -357,7 +358,10 @@ package struct DeviceState: Sendable {
             let slot: Int
             switch series.find(metric: measurement.metric, unit: measurement.unit, value: measurement.value, after: nil)
             {
-            case .slot(let known), .added(let known, _): slot = known
+            case .slot(let known): slot = known
+            case .added(let new, let before):
+                slot = new
+                if let before { retained[before] = nil }
             case .rejected, .credential: continue
             }
             let name: Series = series[slot].series
@@ -466,7 +470,9 @@ package struct DeviceState: Sendable {
         switch series.find(metric: metric, unit: unit, value: value, after: previous) {
         case .slot(let slot): return slot
         case .added(let slot, let before):
-            if let before {
+            // A retained value may have arrived before the announcement of its unit.
+            if let before { retained[before] = nil }
+            if let before, series[before].latest != nil {
                 outcome.notices.append(.unitChanged(metric: metric, from: series[before].series.unit, to: unit))
             }
             if case .text(let text) = value, TextNumber(text) == .ambiguous {

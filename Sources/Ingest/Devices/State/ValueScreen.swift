@@ -1,3 +1,4 @@
+import Catalogue
 import Model
 
 /// What all values of a device pass between their decoder and its `rules`, whichever driver has read them. Pure.
@@ -46,6 +47,7 @@ struct ValueScreen: Sendable {
         let stored = stored ?? .empty
         if !decoded.guessedUnits.isEmpty { stored.keepUnits(in: &decoded, rules: rules) }
         types.resolve(&decoded.measurements, rules: rules, series, stored)
+        if !decoded.descriptions.isEmpty { Self.addAnnouncedUnits(to: &decoded, rules: rules, series, stored) }
         StatedQuality.apply(to: &decoded.measurements)
         Plausibility.check(&decoded, rules: rules) { metric in
             func asSent(_ number: Double, _ unit: String?) -> Double {
@@ -61,5 +63,25 @@ struct ValueScreen: Sendable {
             )
         }
         return notice
+    }
+
+    /// Gives announced units to the numbers that have none. A series that is stored without a unit stays so, as
+    /// receivers would take it for another. Its answers get the unit from the catalogue.
+    private static func addAnnouncedUnits(
+        to decoded: inout Decoded, rules: [ValueRule], _ series: SeriesTable, _ stored: StoredSeries
+    ) {
+        for (index, found) in decoded.measurements.enumerated() where found.unit == nil {
+            guard case .number = found.value else { continue }
+            let name: String = rules.storedName(of: found.metric)
+            let isStoredWithoutUnit: Bool =
+                if let last: Reading = series.latest(metric: name), case .number = last.value {
+                    last.series.unit == nil
+                } else {
+                    stored.number(of: name).map { $0.unit == nil } ?? false
+                }
+            if !isStoredWithoutUnit {
+                decoded.measurements[index].unit = decoded.descriptions[found.metric]?.impliedUnit
+            }
+        }
     }
 }

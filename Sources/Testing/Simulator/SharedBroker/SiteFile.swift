@@ -46,7 +46,7 @@ struct SiteFile {
         if readsBoiler { device("boiler", "topic = \"plant/boiler\"", number) }
         let text = lines.joined(separator: "\n") + "\n"
         let loaded = GatewayConfiguration.load(text: text, path: "/covey.toml", files: .none)
-        guard let routes = try? loaded.get().routes(from: SharedSite.name, announced: { _ in catalog.feeds }) else {
+        guard let routes = try? loaded.get().routes(from: SharedSite.name, catalog: { _ in catalog }) else {
             preconditionFailure("the configuration has errors: \(loaded)")
         }
         return routes

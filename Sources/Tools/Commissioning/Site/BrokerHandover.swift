@@ -29,14 +29,17 @@ struct BrokerHandover {
         else { return nil }
         broker = own.name
         let atSite: [MQTTSource] = siteDevices.compactMap(\.mqtt).filter { $0.broker == SiteConfiguration.brokerName }
-        let read: Set<String> = Set(atSite.flatMap(\.subscriptions))
         for (index, device) in local.devices.enumerated() {
             guard let source: MQTTSource = device.mqtt, source.broker == broker else { continue }
+            let readers: [MQTTSource] = atSite.filter { source.onlyDescribes || !$0.onlyDescribes }
+            let read: Set<String> = Set(readers.flatMap(\.subscriptions))
             guard read.isSuperset(of: source.subscriptions) else {
                 missing.append(index)
                 continue
             }
             provided.append(index)
+            // An entry that only describes has no series of its own.
+            if source.onlyDescribes { continue }
             if !Self.isProvided(device, text.tables[positions[index]], by: siteDevices) { conflicts.append(device.id) }
         }
     }

@@ -1,5 +1,6 @@
 import Console
 import ControlClient
+import Drivers
 package import Gateway
 import Glibc
 import Model
@@ -66,7 +67,8 @@ package struct SiteBoard {
                 local: configuration, text: text, port: site.site?.address?.port, siteDevices: site.devices)
         else { return false }
         let hasOnlyInstalledDevice = configuration.devices.filter { $0.mqtt != nil } == file.installed?.devices
-        guard hasOnlyInstalledDevice || handover.missing.isEmpty && handover.conflicts.isEmpty else {
+        let losesSeries: Bool = handover.missing.contains { configuration.devices[$0].mqtt?.onlyDescribes != true }
+        guard hasOnlyInstalledDevice || !losesSeries && handover.conflicts.isEmpty else {
             throw Failure(.usage, "the site provides this board's broker, but not all of its devices")
         }
         let brokers: [Int] = zip(text.positions(of: "broker"), configuration.brokers)

@@ -232,7 +232,7 @@ actor BrokerFeed {
     /// messages of devices that are unknown until the retained announcements have arrived again.
     private func waitForAnnouncements(_ batch: LinkBatch) async {
         if let announcementDeadline, announcementDeadline <= clock.now { return }
-        guard discoveryLinks?.hasCatalogs(at: broker) ?? false else { return }
+        guard discoveryLinks?.discoversDevices(at: broker) ?? false else { return }
         var unknown = batch.messages.filter { $0.isQueued && isUnknown($0.message) }.map(\.message)
         guard !unknown.isEmpty else { return }
         let end = announcementDeadline ?? clock.now.advanced(by: Self.announcementWait)

@@ -47,8 +47,9 @@ extension BrokerService {
         defer { reloadLock.leave() }
         let current = context.configuration
         for device in current.devices {
-            guard let source = device.mqtt, let discovery = source.discovery else { continue }
-            for name in Set(discoveryLinks.catalog(discovery, at: source.broker).feeds.map(\.device)) {
+            guard let source = device.mqtt, let discovery = source.discovery, !source.onlyDescribes else { continue }
+            let catalog: DeviceCatalog = discoveryLinks.catalog(discovery, at: source.broker)
+            for name in Set(current.feeds(of: catalog, at: source.broker).map(\.device)) {
                 do { _ = try devices.device(named: name, of: device) } catch {
                     context.log.rejection(of: Ledger.unrouted, error)
                 }

@@ -25,6 +25,7 @@ final class DiscoveryLinks: Sendable {
         var applied: [Key: DeviceCatalog] = [:]
         var received: [Key: DeviceCatalog] = [:]
         var unsaved: Set<Key> = []
+        var discoversDevices: [String: Bool] = [:]
         var rejected = Tally<Rejection.Reason>()
         /// The first fault of each announcement that has one, by its topic.
         var faults: [String: Rejection] = [:]
@@ -72,11 +73,12 @@ final class DiscoveryLinks: Sendable {
         return catalog
     }
 
-    /// `true` if devices of this broker are discovered.
-    func hasCatalogs(at broker: String) -> Bool {
-        let feed = BrokerConfiguration.feed(of: broker)
-        return state.withLock { $0.applied.keys.contains { $0.broker == feed } }
+    /// Records whether announcements create devices at this broker, or at most describe them.
+    func setDiscoversDevices(_ discovers: Bool, at broker: String) {
+        state.withLock { $0.discoversDevices[broker] = discovers }
     }
+
+    func discoversDevices(at broker: String) -> Bool { state.withLock { $0.discoversDevices[broker] ?? false } }
 
     /// Applies the announcements so far.
     func apply() -> (changedBrokers: Set<String>, rejected: Tally<Rejection.Reason>) {
@@ -191,8 +193,9 @@ final class DiscoveryLinks: Sendable {
             let key = Key(broker: plan.broker.feed, source: source)
             let saved = catalog(source, at: plan.broker.feed)
             let rejections = state.withLock { state in
-                let rejections =
+                var rejections =
                     isSetAside ? [.setAside(message)] : state.received[key, default: saved].receive(message)
+                if !plan.deviceSources.contains(source) { rejections.removeAll { $0.reason != .tooManySeries } }
                 for rejection in rejections { state.rejected.add(1, rejection.reason) }
                 return rejections
             }

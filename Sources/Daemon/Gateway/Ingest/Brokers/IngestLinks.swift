@@ -325,8 +325,10 @@ extension IngestLinks.Context {
     }
 
     fileprivate func routes(from broker: String, in configuration: GatewayConfiguration) throws -> [BrokerRoute] {
-        try configuration.routes(from: broker) {
-            discoveryLinks?.catalog($0, at: BrokerConfiguration.feed(of: broker)).feeds ?? []
+        let discovers: Bool = configuration.sources(at: broker).contains(where: \.readsAnnouncedTopics)
+        discoveryLinks?.setDiscoversDevices(discovers, at: broker)
+        return try configuration.routes(from: broker) {
+            discoveryLinks?.catalog($0, at: BrokerConfiguration.feed(of: broker)) ?? DeviceCatalog($0)
         }
     }
 }

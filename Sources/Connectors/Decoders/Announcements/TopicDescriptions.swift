@@ -1,0 +1,76 @@
+import Catalogue
+package import Devices
+import Model
+
+/// What announcements say about the values of each topic, for the entries that read those topics themselves. Pure.
+///
+/// A description has a kind, a quantity, a display name, and the announced unit as its `impliedUnit`.
+package final class TopicDescriptions: Sendable, Equatable {
+    /// The descriptions by topic, and then by the dotted path in the payload. The whole payload has the empty path.
+    fileprivate let topics: [String: [String: SeriesTraits]]
+    /// All routes of a broker share one instance and are compared one by one, so that must be quick.
+    private let digest: Int
+
+    package init(_ catalogs: [DeviceCatalog]) {
+        var found: [String: [String: Set<SeriesTraits>]] = [:]
+        for catalog in catalogs {
+            for entity in catalog.allEntities {
+                guard let (path, traits) = entity.description(in: catalog.source.format) else { continue }
+                found[entity.topic, default: [:]][path, default: []].insert(traits)
+            }
+        }
+        // A value whose announcements disagree gets none of them.
+        topics = found.mapValues { $0.compactMapValues { $0.count == 1 ? $0.first : nil } }
+        digest = topics.hashValue
+    }
+
+    package static func == (left: TopicDescriptions, right: TopicDescriptions) -> Bool { left.digest == right.digest }
+
+    /// Returns a decoder that adds these descriptions to the values of `decoder`, which has these settings.
+    package func describing(_ decoder: any Decoder, settings: DecoderSettings) -> any Decoder {
+        topics.isEmpty ? decoder : DescribingDecoder(decoder: decoder, settings: settings, descriptions: self)
+    }
+}
+
+private struct DescribingDecoder: Decoder {
+    let decoder: any Decoder
+    let settings: DecoderSettings
+    let descriptions: TopicDescriptions
+
+    func decode(_ message: Message) -> Decoded {
+        var decoded: Decoded = decoder.decode(message)
+        guard let paths: [String: SeriesTraits] = descriptions.topics[message.topic] else { return decoded }
+        let first: UInt8? = message.payload.first { $0 > 0x20 }
+        guard first == UInt8(ascii: "{") || first == UInt8(ascii: "[") else {
+            if decoded.measurements.count == 1 { decoded.descriptions[decoded.measurements[0].metric] = paths[""] }
+            return decoded
+        }
+        for (path, traits) in paths.sorted(by: { $0.key < $1.key }) {
+            for metric in settings.metrics(at: path, in: message.topic) { decoded.descriptions[metric] = traits }
+        }
+        return decoded
+    }
+}
+
+extension Entity {
+    /// The payloads for on and off that decoders read in the same way.
+    private static let usualStates: [[String]] = [[], ["on", "off"], ["true", "false"], ["1", "0"]]
+
+    /// Returns `nil` if the announced value is not the one in the message, as with a template that converts it.
+    fileprivate func description(in format: AnnouncementSource.Format) -> (path: String, traits: SeriesTraits)? {
+        var traits: SeriesTraits = SeriesTraits()
+        traits.impliedUnit = source.unit.flatMap(Units.storable)
+        switch format {
+        case .tasmota: return nil
+        case .zigbee2mqtt: return traits.isEmpty ? nil : (metric, traits)
+        case .homeAssistant:
+            guard source.template == nil, source.member == nil, source.range.isEmpty, source.words.isEmpty,
+                Self.usualStates.contains(source.states.map { $0.lowercased() })
+            else { return nil }
+            traits.kind = source.traits.kind
+            traits.quantity = source.traits.quantity
+            if SeriesTraits.isValid(name: metric) { traits.name = metric }
+            return (source.path.joined(separator: "."), traits)
+        }
+    }
+}
