@@ -87,9 +87,12 @@ extension GatewayConfiguration {
     }
 
     /// The MQTT devices that are read from this broker.
-    package func sources(at broker: String) -> [MQTTSource] {
+    package func sources(at broker: String) -> [MQTTSource] { devices(at: broker).compactMap(\.mqtt) }
+
+    /// The elements that read from this broker.
+    package func devices(at broker: String) -> [DeviceConfiguration] {
         let feed = BrokerConfiguration.feed(of: broker)
-        return devices.compactMap(\.mqtt).filter { $0.broker == feed }
+        return devices.filter { $0.mqtt?.broker == feed }
     }
 
     /// `true` if other gateways may send commands to this device too.

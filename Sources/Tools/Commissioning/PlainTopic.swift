@@ -34,15 +34,6 @@ struct PlainTopic {
     /// Equal for topics that differ only in their root.
     var tail: Key { Key(levels: Array(levels.dropFirst()), count: levels.count, decoder: decoder) }
 
-    /// The kind of an ESPHome entity; `nil` if the topic is not one.
-    var component: Substring? {
-        let components: Set<Substring> = ["sensor", "binary_sensor"]
-        guard levels.count == 4, levels[3] == "state", components.contains(levels[1]), decoder == .number else {
-            return nil
-        }
-        return levels[1]
-    }
-
     /// The element for topics of the same length and decoder. The first level in which they differ names the device,
     /// and the others name the metric. If they differ only in the last level, it names the metric of one device.
     static func device(for group: [PlainTopic]) -> ProposedDevice {

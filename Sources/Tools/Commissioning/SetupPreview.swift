@@ -35,7 +35,7 @@ package struct SetupPreview {
             }
         }
         var router = TopicRouter(routes: routes, roster: DeviceRegistry())
-        let bridges = DeviceProposal.bridges(messages)
+        let bridges = FormatSearch.bridges(messages)
         for message in messages {
             let routing = router.route(message)
             var rejections = routing.rejections

@@ -10,6 +10,7 @@ import Devices
 /// | a level `cmnd`, `set`, `get` or `command` | commands to devices |
 /// | `BASE/bridge/…` of Zigbee2MQTT | state of the bridge |
 /// | a level `stat`; `tele/…/STATE` and others beside `SENSOR` | state of a Tasmota device itself |
+/// | `…/status/switch:0` and the like | state of a Shelly, which its notifications have too |
 /// | the last level `status`, `availability`, `LWT` or `online` | availability of a device |
 enum TopicPurpose: String {
     case gateway = "published by a gateway"
@@ -17,6 +18,7 @@ enum TopicPurpose: String {
     case command = "commands to devices, not readings"
     case bridge = "state of Zigbee2MQTT itself"
     case tasmota = "state of Tasmota devices, whose readings come every five minutes"
+    case shellyStatus = "state of a Shelly, which its notifications have too"
     case availability = "availability of devices"
 
     private static let commands: Set<Substring> = ["cmnd", "set", "get", "command"]
@@ -35,11 +37,18 @@ enum TopicPurpose: String {
             self = .bridge
         } else if levels.contains("stat") || levels.contains("tele") && last != "SENSOR" {
             self = .tasmota
+        } else if levels.count > 2, levels[levels.count - 2] == "status", Self.isShellyComponent(last) {
+            self = .shellyStatus
         } else if levels.count > 1, Self.availabilities.contains(last) {
             self = .availability
         } else {
             return nil
         }
+    }
+
+    private static func isShellyComponent(_ level: Substring) -> Bool {
+        let parts: [Substring] = level.split(separator: ":")
+        return parts.count == 2 && Int(parts[1]) != nil
     }
 }
 

@@ -68,7 +68,7 @@ import Testing
     @Test func `a broker with discovery gets no devices, as they might read its topics again`() throws {
         let text = Self.own + "\n[[device]]\nid = 'z-{device}'\ndriver = 'mqtt'\ndiscover = 'zigbee2mqtt'\n"
         var proposal = DeviceProposal(
-            messages([("zigbee2mqtt/bridge/state", "online")]), sources: try load(text).sources(at: "local"))
+            messages([("zigbee2mqtt/bridge/state", "online")]), beside: try load(text).devices)
         proposal.addCommonFirmwares()
         #expect(proposal.devices.isEmpty)
     }
@@ -103,9 +103,14 @@ import Testing
     }
 
     @Test func `no filter is added that shares topics with one of the configuration`() throws {
-        let sources = try load(Self.own.replacing("plant/boiler", with: "farm/c/+")).sources(at: "local")
-        let proposal = DeviceProposal(messages([("farm/a/temp", "1"), ("farm/b/temp", "2")]), sources: sources)
+        let devices = try load(Self.own.replacing("plant/boiler", with: "farm/c/+")).devices(at: "local")
+        let proposal = DeviceProposal(messages([("farm/a/temp", "1"), ("farm/b/temp", "2")]), beside: devices)
         #expect(!proposal.devices.contains { $0.topics.contains("farm/{device}/temp") })
+    }
+
+    @Test func `a further prefix gets no series of the configured devices`() throws {
+        let found = messages([("barn/pump/tele/LWT", "Online"), ("tele/pump/LWT", "Online")])
+        #expect(DeviceProposal(found, beside: try load(Self.installed).devices).devices.map(\.id) == ["barn-{device}"])
     }
 
     private func existing(_ text: String) throws -> ExistingSetup {

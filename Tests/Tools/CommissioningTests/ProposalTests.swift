@@ -11,6 +11,9 @@ import Testing
         let devices: [ProposedDevice]
     }
 
+    private static let esphome = DecoderKind.esphome.defaultTopics()
+    private static let notification = #"{"method":"NotifyStatus","params":{"switch:0":{"apower":50}}}"#
+
     static let cases = [
         Case(
             testDescription: "Tasmota, also before its first reading",
@@ -43,11 +46,51 @@ import Testing
                 ("attic/sensor/temp/state", "20.4"), ("attic/status", "online"), ("cellar/sensor/humidity/state", "61"),
                 ("cellar/binary_sensor/door/state", "ON"),
             ],
+            devices: [ProposedDevice(id: "{device}", topics: esphome, decoder: .esphome)]),
+        Case(
+            testDescription: "ESPHome's switches and lights",
+            messages: [
+                ("pump/switch/relay/state", "ON"), ("fan/switch/relay/state", "OFF"),
+                ("fan/light/led/state", #"{"state":"ON"}"#),
+            ],
+            devices: [ProposedDevice(id: "{device}", topics: esphome + ["{device}/light/+/state"], decoder: .esphome)]),
+        Case(
+            testDescription: "ESPHome under a prefix", messages: [("home/attic/sensor/temp/state", "20.4")],
+            devices: [ProposedDevice(id: "{device}", topics: esphome.map { "home/" + $0 }, decoder: .esphome)]),
+        Case(
+            testDescription: "Shellies under a prefix, whose status topics repeat their notifications",
+            messages: [
+                ("farm/pump/events/rpc", notification), ("farm/pump/status/switch:0", #"{"apower":50}"#),
+                ("farm/pump/status/sys", #"{"uptime":5}"#), ("farm/fan/online", "true"),
+            ], devices: [ProposedDevice(id: "{device}", topics: ["farm/{device}/events/rpc"], decoder: .shelly)]),
+        Case(
+            testDescription: "a Shelly that sends only its status",
+            messages: [("pump/status/switch:0", #"{"apower":50}"#), ("pump/online", "true")],
+            devices: [ProposedDevice(id: "pump", topics: ["pump/status/+"], decoder: .shelly)]),
+        Case(
+            testDescription: "one product under two prefixes",
+            messages: [("farm/pump/events/rpc", notification), ("barn/fan/online", "true")],
             devices: [
-                ProposedDevice(
-                    id: "{device}",
-                    topics: ["{device}/binary_sensor/{metric}/state", "{device}/sensor/{metric}/state"],
-                    decoder: .number)
+                ProposedDevice(id: "farm-{device}", topics: ["farm/{device}/events/rpc"], decoder: .shelly),
+                ProposedDevice(id: "barn-{device}", topics: ["barn/{device}/events/rpc"], decoder: .shelly),
+            ]),
+        Case(
+            testDescription: "two Tasmotas of one name",
+            messages: [("pump/tele/SENSOR", #"{"A":{"B":3}}"#), ("tele/pump/SENSOR", #"{"A":{"B":4}}"#)],
+            devices: [
+                ProposedDevice(id: "{device}", topics: ["{device}/tele/SENSOR"], decoder: .tasmota),
+                ProposedDevice(id: "{device}-2", topics: ["tele/{device}/SENSOR"], decoder: .tasmota),
+            ]),
+        Case(
+            testDescription: "Victron under a prefix",
+            messages: [("boat/N/c0ffee/battery/512/Soc", #"{"value":80}"#)],
+            devices: [ProposedDevice(id: "{device}", topics: ["boat/N/#"], decoder: .victron)]),
+        Case(
+            testDescription: "two senders whose topics end alike",
+            messages: [("pump/relay/power", "ON"), ("fan/relay/power", "OFF")],
+            devices: [
+                ProposedDevice(id: "fan-relay", topics: ["fan/relay/power"], decoder: .number, metric: "power"),
+                ProposedDevice(id: "pump-relay", topics: ["pump/relay/power"], decoder: .number, metric: "power"),
             ]),
         Case(
             testDescription: "one number",
@@ -100,7 +143,7 @@ import Testing
     @Test func `the common firmwares are added without the topics that are read already`() {
         var proposal = DeviceProposal(messages([("attic/sensor/temp/state", "20.4"), ("tele/plug/LWT", "Online")]))
         proposal.addCommonFirmwares()
-        #expect(proposal.devices.map(\.decoder) == [.tasmota, .number, .shelly, .esphome, .zigbee2mqtt])
+        #expect(proposal.devices.map(\.decoder) == [.tasmota, .esphome, .shelly, .zigbee2mqtt])
         let topics: [String] = proposal.devices.flatMap(\.topics)
         #expect(topics.count { $0.contains("/sensor/") } == 1)
     }

@@ -122,7 +122,7 @@ struct BoardSetup {
         guard opens || survey.hasAnswered else { return }
         var proposal = DeviceProposal(
             survey.outcome.survey.messages, gateway: plan.gateway ?? existing?.configuration.gateway.name,
-            sources: existing?.configuration.sources(at: survey.planned.name) ?? [])
+            beside: existing?.configuration.devices(at: survey.planned.name) ?? [])
         if proposal.hasDiscovery {
             try report.say("broker \(survey.planned.name) gets no further devices, as it has one with `discover`")
         }
