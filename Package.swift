@@ -407,7 +407,8 @@ addFolder(
         module(
             "Commissioning",
             [
-                "APIDocuments", "CAvahiSearch", "ClusterLink", "ConnectorKit", "Console", "ControlClient", "Decoders",
+                "APIDocuments", "CAvahiSearch", "Catalogue", "ClusterLink", "ConnectorKit", "Console", "ControlClient",
+                "Decoders",
                 "Devices", "Drivers", "GPIOLines", "Gateway", "GatewayCore", "GatewayLog", "MQTTLink", "Model", "Posix",
                 "SavedFiles", "Settings", "SiteVersions", "TLS", "TOMLConfiguration", "Threads", logging,
             ], small),

@@ -15,6 +15,8 @@ package struct SetupPlan: Sendable {
         package var username: String?
         package var passwordFile: String?
         package var devices: [ProposedDevice]
+        /// It is `true` if Home Assistant's announcements describe the values of these devices.
+        package var usesAnnouncements: Bool = false
 
         /// `true` for a broker on this machine.
         package var isLocal: Bool { name == "local" || name.hasPrefix("local-") }
@@ -124,6 +126,7 @@ extension SetupPlan {
                 text += Self.section(device, of: broker.name).dropFirst(device.id == previous ? 1 : 0)
                 previous = device.id
             }
+            if broker.usesAnnouncements { text += Self.describingDevice(at: broker.name) }
         }
         for line in lines { text += Self.section(line) }
         if recordsHealth { text += healthDevice }
@@ -146,6 +149,12 @@ extension SetupPlan {
     private var healthDevice: String {
         Self.section("[[device]]", [("id", "board-\(gateway ?? Paths.hostName)"), ("driver", "system")])
             + "rules.temperature = { rename = \"cpu\" }   # Alarms on */temperature are not meant for the processor.\n"
+    }
+
+    private static func describingDevice(at broker: String) -> String {
+        section(
+            "[[device]]", [("id", "{device}"), ("driver", "mqtt"), ("broker", broker), ("discover", "homeassistant")])
+            + "describe = true   # Announcements give units and kinds to the values above, and add no devices.\n"
     }
 
     private static func section(_ header: String, _ members: [(key: String, value: String?)]) -> String {

@@ -1,3 +1,4 @@
+import Catalogue
 import Decoders
 package import Devices
 import Drivers
@@ -27,11 +28,12 @@ package struct SetupPreview {
     ) throws(TopicFilterError) {
         var routes: [TopicRoute] = []
         var decoders: [any Decoder] = []
+        let descriptions: TopicDescriptions = Self.descriptions(by: configuration.sources(at: broker), in: messages)
         for device in configuration.devices {
             guard let source = device.mqtt, source.broker == broker else { continue }
             for (route, decoding) in try source.routes(id: device.id) {
                 routes.append(route)
-                decoders.append(source.decoder.makeDecoder(decoding))
+                decoders.append(descriptions.describing(source.decoder.makeDecoder(decoding), settings: decoding))
             }
         }
         var router = TopicRouter(routes: routes, roster: DeviceRegistry())
@@ -43,13 +45,25 @@ package struct SetupPreview {
             for target in routing.targets {
                 let decoded = decoders[target.route].decode(message)
                 rejections += decoded.rejections
-                readings += decoded.measurements.map { Reading(device: target.device, measurement: $0) }
+                for var found in decoded.measurements {
+                    if case .number = found.value {
+                        found.unit = found.unit ?? decoded.descriptions[found.metric]?.impliedUnit
+                    }
+                    readings.append(Reading(device: target.device, measurement: found))
+                }
             }
             guard readings.count == count else { continue }
             let purpose = TopicPurpose(levels(of: message.topic), bridges: bridges)
             add(message.topic, purpose?.rawValue ?? Self.reason(message, rejections))
         }
         readings.sort { ($0.device, $0.measurement.metric) < ($1.device, $1.measurement.metric) }
+    }
+
+    private static func descriptions(by sources: [MQTTSource], in messages: [Message]) -> TopicDescriptions {
+        TopicDescriptions(
+            sources.filter(\.onlyDescribes).compactMap(\.discovery).map { source in
+                messages.reduce(into: DeviceCatalog(source)) { _ = $0.receive($1) }
+            })
     }
 
     private static func reason(_ message: Message, _ rejections: [Rejection]) -> String {

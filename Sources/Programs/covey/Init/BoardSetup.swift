@@ -136,6 +136,7 @@ struct BoardSetup {
         }
         var broker = survey.planned
         broker.devices = proposal.devices
+        broker.usesAnnouncements = existing == nil && !broker.devices.isEmpty && !survey.outcome.isRestricted
         if let copy = secrets.first(where: { $0.source == broker.passwordFile }) { broker.passwordFile = copy.path }
         plan.brokers.append(broker)
     }
