@@ -30,7 +30,8 @@ package struct TasmotaDecoder: Decoder {
 
     private static let traits = TraitTable(patterns: [
         "*COUNTER.C*": SeriesTraits(kind: .counter), "*ENERGY.Total": SeriesTraits(kind: .counter),
-        "*ENERGY.Today": SeriesTraits(kind: .resettingCounter), "*ESP32.Temperature": diagnostic,
+        "*ENERGY.Today": SeriesTraits(kind: .resettingCounter), "*ENERGY.Frequency*": SeriesTraits(kind: .sample),
+        "*ESP32.Temperature": diagnostic,
         "Sleep*": diagnostic, "LoadAvg": diagnostic, "MqttCount": diagnostic, "Berry.*": diagnostic, "Vcc": diagnostic,
     ])
     private static let diagnostic = SeriesTraits(role: .diagnostic)
