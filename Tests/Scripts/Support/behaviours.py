@@ -1,9 +1,11 @@
 """Gives a program files, messages and receivers' answers, and notes what users see of it.
 
-Each scenario yields keys with values. It uses only settings that all releases have, and waits for an event that all of them reach.
+Each scenario yields keys with values. It uses only settings that all releases have, unless it says otherwise, and waits for an
+event that all of them reach.
 """
 
 import collections
+import csv
 import http.server
 import json
 import re
@@ -16,7 +18,7 @@ import wire_formats
 from aiosmtpd.controller import Controller
 from aiosmtpd.handlers import Message
 from devices import covey, device, readings
-from gateways import Broker, Gateway, fix_date, folder, free_port, program, start, until
+from gateways import Broker, Gateway, fix_date, folder, free_port, gateway_prefix, program, start, until
 from transcripts import RELEASES
 from uplinks import Link, psql, start_postgres, uploads
 
@@ -304,6 +306,49 @@ def relays():
     gateway.stop()
 
 
+def history():
+    """Three days of meters and a thermometer, at fixed times. e7e6341 has none of these results."""
+    if covey("help", "report")[1].find("covey report") < 0:
+        return
+    first, hours = 1798070400, range(73)
+    series = {
+        "coldwater": ("volume", "L", [18000 + 10 * hour for hour in hours]),
+        "gaszaehler": ("volume", "m³", [700 + hour / 4 for hour in hours]),
+        "rainwater": ("volume", "L", [900 - 20 * (hour % 30) for hour in hours]),
+        "plug": ("energy", "Wh", [100 * (hour % 40) for hour in hours]),
+        "solar": ("yield_today", "kWh", [min(max(hour % 24 - 6, 0), 10) for hour in hours]),
+        "store": ("temperature", "°C", [2 + hour % 4 for hour in hours]),
+    }
+    toml = broker.toml + "".join(device(name, "mqtt", f'topic = "history/{name}"', 'decoder = "senml"') for name in series)
+    gateway = Gateway("history", toml)
+    broker.wait_for_subscriber(*(f"history/{name}" for name in series))
+    for name, (metric, unit, values) in series.items():
+        publish(f"history/{name}", json.dumps([dict(n=metric, u=unit, v=value, t=first + 3600 * hour + 1800) for hour, value in enumerate(values)]))
+        until("the days are stored", lambda name=name: len(readings(gateway, name)) == len(hours))
+    gateway.stop()
+    gateway = Gateway("history", toml + table("upload", "windows", 'sink = "http"', f'url = "{URL}/windows"', 'every = "12 h"'))
+
+    def run(*words):
+        return subprocess.check_output([*gateway_prefix(), "TZ=UTC", program, *words, "--socket", gateway.socket], text=True)
+
+    def windows(name):
+        sent = [each for request in list(requests["windows"]) for each in json.loads(request["body"])["readings"]]
+        found = {f"{each['metric']} {each['t']}": each["value"] for each in sent if each["device"] == name and each["t"] < (first + 86400) * 1000}
+        return found if any(each["device"] == name and each["t"] >= (first + 2 * 86400) * 1000 for each in sent) else None
+
+    days = ["--since", "2026-12-24", "--until", "2026-12-27"]
+    for name in series:
+        rows = json.loads(run("query", name, *days, "--every", "1d", "--format", "json"))
+        yield f"history consumption {name}", [[row["t"], row.get("unit"), row.get("increase")] for row in rows]
+        report = csv.reader(run("report", name, "--month", "2026-12", "--time-zone", "UTC", "--format", "csv").splitlines())
+        yield f"history report {name}", [row for row in report if row and row[0] in ("2026-12-24", "2026-12-25", "2026-12-26")]
+        yield f"history windows {name}", until(f"the windows of {name} are uploaded", lambda name=name: windows(name))
+    for form in "csv", "jsonl", "line":
+        text = run("query", "store", "--since", "2026-12-24", "--until", "2026-12-24T02:00", "--format", form)
+        yield f"history export {form}", re.sub(r"\b(?!\d+\b)[0-9a-f]{16,}\b", "ID", text).splitlines()
+    gateway.stop()
+
+
 def observe():
-    scenarios = [files, payloads, polled_series, sinks, notifiers, doubtful_receivers, heartbeat, relays]
+    scenarios = [files, payloads, polled_series, sinks, notifiers, doubtful_receivers, heartbeat, relays, history]
     return json.loads(json.dumps({key: value for scenario in scenarios for key, value in scenario()}))

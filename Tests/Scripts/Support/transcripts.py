@@ -24,7 +24,9 @@ def write(name, transcript):
 
 
 def differences(earlier, later):
-    """A line for each key that differs. Accepting a file that was refused is no difference."""
+    """A line for each key that differs. Accepting a file that was refused is no difference, nor is a history that a release lacks."""
+    if not any(key.startswith("history ") for key in earlier):
+        later = {key: value for key, value in later.items() if not key.startswith("history ")}
     return {
         key: f"{key}\n  was {text(earlier.get(key))}\n  now {text(later.get(key))}"
         for key in sorted(earlier.keys() | later.keys())
