@@ -58,10 +58,38 @@ import Testing
             trip("undervoltage", thenWait: 100)
             #expect(rules.conditions.contains("relay-tripped"))
             rules.step(.relay("heater", .tripEnded(.voltage)))
-            rules.run(5, ["air": 10])
+            rules.run(1, ["air": 10])
             #expect(rules.levels["heater"] == true && rules.conditions.isEmpty)
+            rules.run(130, ["air": 10])
         }
         #expect(starts.count == 5)
+    }
+
+    @Test mutating func `a load that pulls the voltage down at each start gets growing pauses`() {
+        let pauses = (1...6).compactMap { _ in
+            trip("undervoltage", thenWait: 2)
+            rules.step(.relay("heater", .tripEnded(.voltage)))
+            return (0...1000).first { _ in
+                defer { rules.run(1, ["air": 10]) }
+                return rules.levels["heater"] == true
+            }
+        }
+        #expect(pauses == [0, 5, 10, 20, 40, 80])
+    }
+
+    @Test mutating func `an override during a voltage trip cancels the device's own recovery`() {
+        trip("overvoltage", thenWait: 10)
+        rules.order(.override(device: "heater", isOn: false, length: .seconds(5000)))
+        #expect(rules.sent.last == false)
+    }
+
+    @Test(arguments: [true, false])
+    mutating func `a relay that is on after its energy limit may stay so only after an outage`(wasAway: Bool) {
+        trip(TripKind.energyLimitCause, thenWait: 600)
+        if wasAway { rules.step(.relay("heater", .presenceChanged)) }
+        rules.answer("heater", isOn: true)
+        rules.run(30, ["air": 10])
+        #expect(rules.levels["heater"] == wasAway)
     }
 
     @Test mutating func `a relay that restores itself after a voltage error stays on`() {
@@ -87,7 +115,7 @@ import Testing
             rules.run(1190, ["air": 10])
             trip("undervoltage", thenWait: 5)
             rules.step(.relay("heater", .tripEnded(.voltage)))
-            rules.run(5, ["air": 10])
+            rules.run(10, ["air": 10])
         }
         trip(thenWait: 5)
         #expect(rules.conditions.contains("relay-locked-out"))

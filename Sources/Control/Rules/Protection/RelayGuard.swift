@@ -79,7 +79,7 @@ struct RelayGuard: Sendable {
         switch report {
         case .state(let isOn):
             wasOn = isOn
-            trips.report(isOn: isOn, of: relay, &step)
+            trips.report(isOn: isOn, isAfterGap: times.level == nil, of: relay, &step)
             if isOn, times.level != true, times.unanswered?.isOn != true { renewal.setRenewed(at: nil) }
             let isUnrenewed = renewal.report(isOn: isOn, timer: protections.deadManTimer, now: now)
             if isUnrenewed, times.unanswered?.isOn != false { hasExpired = true }
@@ -93,7 +93,7 @@ struct RelayGuard: Sendable {
         case .commanded:
             if let sent = times.unanswered { times.report(isOn: sent.isOn, timeout: relay.timeout, now: now) }
         case .tripped(let cause): trips.reportTrip(cause, of: relay, &step)
-        case .tripEnded(let kind): TripMachine.endTrip(kind, of: relay, &step)
+        case .tripEnded(let kind): trips.reportEnd(of: kind, of: relay, &step)
         case .refused: break
         }
     }

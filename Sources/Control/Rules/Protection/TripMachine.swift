@@ -9,7 +9,9 @@ import Model
 /// | reports a trip during the pause, or without having run | nothing: a Tasmota tries again by itself, and a Shelly repeats its error |
 /// | has run for 2 min since the pause | the fault ends |
 /// | reports a voltage error while it is on, or has just been | a fault and a pause, which end with that error |
+/// | reports it again within 2 min of its start | the pause lasts 5 s beyond the error, and twice as long each further time |
 /// | reports its daily energy limit | a fault and a stop, until the device's next day or a person's reset |
+/// | is on after a time without contact | that stop ends, as the device's next day may have begun unheard |
 ///
 /// Each gateway that hears a trip records it, as the duty may be moving.
 struct TripMachine: Sendable {
@@ -27,18 +29,30 @@ struct TripMachine: Sendable {
     private static let memoryTime = Duration.seconds(86_400)
     /// The end of a voltage error may get lost, so Covey tries the relay after this time at the latest.
     private static let longestVoltagePause: Duration = .seconds(1200)
+    /// A pump's own start may pull the voltage down. Its repeated starts get pauses that begin with this one.
+    private static let firstRestartPause: Duration = .seconds(5)
 
     private var run: Run
+    private var startedAt: Duration?
+    /// The number of voltage trips with only short runs between them.
+    private var voltageTrips: Int = 0
+    /// When a voltage trip ends whose error is over.
+    private var voltageTripEndsAt: Duration?
     /// Since the end of the last pause.
     private var runTime = Duration.zero
     private var countedAt: Duration?
 
     init(lastReport: Bool?) { run = lastReport == false ? .none : .mayBeOn }
 
-    mutating func report(isOn: Bool, of relay: Relay, _ step: inout Step) {
+    /// - Parameter isAfterGap: `true` if the relay's state was unknown until this report.
+    mutating func report(isOn: Bool, isAfterGap: Bool, of relay: Relay, _ step: inout Step) {
         if isOn {
-            run = .mayBeOn
+            switch exchange(&run, with: .mayBeOn) {
+            case .none, .stopped: startedAt = step.now
+            case .mayBeOn: break
+            }
             Self.endTrip(.voltage, of: relay, &step)
+            if isAfterGap { Self.endTrip(.energyLimit, of: relay, &step) }
         } else if case .mayBeOn = run {
             run = .stopped(at: step.now)
         }
@@ -52,7 +66,13 @@ struct TripMachine: Sendable {
             case .mayBeOn: true
             }
         let isNews: Bool = hasRun && Self.stopCause(of: relay, step) == nil
-        switch TripKind(cause: cause) {
+        let kind: TripKind = TripKind(cause: cause)
+        voltageTripEndsAt = nil
+        if kind == .voltage, hasRun {
+            let wasShort: Bool = startedAt.map { step.now - $0 < Self.recoveryTime } == true
+            voltageTrips = wasShort ? voltageTrips + 1 : 1
+        }
+        switch kind {
         case .overload where isNews: Self.recordOverload(cause, of: relay, &step)
         case .voltage where isNews: Self.recordUncounted(cause, of: relay, &step)
         // A Tasmota reports this once a day, so it is never a repetition.
@@ -77,8 +97,15 @@ struct TripMachine: Sendable {
         step.addRecord(.tripped, of: relay, detail: cause)
     }
 
+    /// The device has no cause for a trip of this kind any more.
+    mutating func reportEnd(of kind: TripKind, of relay: Relay, _ step: inout Step) {
+        guard kind == .voltage, voltageTrips > 1 else { return Self.endTrip(kind, of: relay, &step) }
+        let pause: Duration = Self.firstRestartPause.doubled(voltageTrips - 2, upTo: Self.longestVoltagePause)
+        if case .none = run { voltageTripEndsAt = voltageTripEndsAt ?? step.now + pause }
+    }
+
     /// Ends the relay's trip and its fault, if the trip is of this kind.
-    static func endTrip(_ kind: TripKind, of relay: Relay, _ step: inout Step) {
+    private static func endTrip(_ kind: TripKind, of relay: Relay, _ step: inout Step) {
         let ended = step.records(.tripped, of: relay).filter { TripKind(cause: $0.content.detail) == kind }
         guard !ended.isEmpty else { return }
         step.remove(ended.map(\.entry))
@@ -91,6 +118,10 @@ struct TripMachine: Sendable {
 
     /// Call it at each step while this gateway switches the relay.
     mutating func step(_ relay: Relay, level: Bool?, _ step: inout Step) {
+        if let end: Duration = voltageTripEndsAt, step.now >= end {
+            voltageTripEndsAt = nil
+            Self.endTrip(.voltage, of: relay, &step)
+        }
         let since = exchange(&countedAt, with: level == true ? step.now : nil)
         guard let trip = step.records(.tripped, of: relay).last, Self.stopCause(of: relay, step) == nil else {
             runTime = .zero

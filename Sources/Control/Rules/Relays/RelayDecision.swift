@@ -1,3 +1,5 @@
+import Model
+
 /// The state that a relay should have, and why. ``decide(_:)`` is the only place that chooses it.
 struct RelayDecision: Sendable {
     enum Cause: Sendable {
@@ -26,6 +28,13 @@ struct RelayDecision: Sendable {
 
         /// Those that yield to no other.
         var decidingWishes: [Wish] { wishes.filter { wish in !wishes.contains(where: wish.yields) } }
+
+        /// It is `true` during a voltage trip in which nobody wants the relay off. Covey then sends nothing, as an
+        /// `off` would keep the device from restoring its output.
+        var awaitsOwnRecovery: Bool {
+            guard case .trip(let cause, _) = stop, TripKind(cause: cause) == .voltage else { return false }
+            return waitingPartner == nil && !isLeaving && RelayDecision.decide(withoutProtections)?.isOn != false
+        }
 
         var withoutProtections: Facts {
             Facts(safeLevel: safeLevel, override: override, wishes: wishes, release: release)

@@ -207,7 +207,8 @@ struct RelayMachine: Sendable {
         let requests = RelayRequests(guards[place], partners: partners(of: place, step), runs: runs, values, step)
         let decision = RelayDecision.decide(requests.facts)
         var goal: RelayDrive.Goal?
-        if let decision, let gate = gate(for: decision, requests, at: place, step) {
+        let isPursued: Bool = decision != nil && !requests.facts.awaitsOwnRecovery
+        if let decision, isPursued, let gate = gate(for: decision, requests, at: place, step) {
             goal = requests.goal(for: decision, gate: gate, step)
         }
         let ofRequests = requests.record(decision, &step)
@@ -216,7 +217,7 @@ struct RelayMachine: Sendable {
             goal, run: step.run, hasNetwork: step.contact.isCurrent(now: step.now), now: step.now)
         perform(actions, at: place, for: decision, controls: requests.runningControls(under: decision), &step)
         askAndRenew(place, after: actions, &step)
-        let isDoubted = decision != nil && goal == nil
+        let isDoubted = isPursued && goal == nil
         report(decision, at: place, obstacle: isDoubted ? RelayState.doubt : drives[place].obstacle, ofRequests, &step)
         return drives[place].obstacle == nil ? nil : goal?.gate.hold
     }
@@ -227,9 +228,9 @@ struct RelayMachine: Sendable {
     {
         // Only this board may have missed the sensor, while a peer runs the relay rightly.
         if case .protection(.unknownRequirement) = decision.cause, holdForPeers(place, step) != nil { return nil }
-        // An `off` would keep the device from restoring its output when the voltage is back.
-        if case .protection(.trip(let cause, _)) = decision.cause, TripKind(cause: cause) == .voltage {
-            return guards[place].times.level == false ? .unlessReported : nil
+        // An `off` would hide that the device has begun a new day while it was out of reach.
+        if case .protection(.trip(TripKind.energyLimitCause, _)) = decision.cause, guards[place].times.level == nil {
+            return .afterQuestion
         }
         if decision.isForced { return .open }
         let protector = guards[place]
