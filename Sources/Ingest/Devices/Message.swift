@@ -142,6 +142,8 @@ package struct Decoded: Hashable, Sendable {
     package var isOfSleeper = false
     /// The values that senders of this format send only when they change.
     package var sentOnChange: SentOnChange?
+    /// For a message with the device's whole state: the objects that are gone if it lacks them.
+    package var listedObjects: Glob?
     /// What this format, template or announcement says about its metrics.
     package var traits: TraitTable?
     /// What announcements say about the metrics, where another entry has read them. It yields to ``traits``.

@@ -170,6 +170,15 @@ private struct WatchedDevice {
         #expect(state.process(inputs, now: start).readings.count == 2)
     }
 
+    @Test func `a Shelly's full status ends the probes that it lacks`() {
+        var device = WatchedDevice(.shelly)
+        let probes = #""params":{"temperature:100":{"tC":5},"temperature:101":{"tC":6},"switch:0":{"apower":7}}"#
+        _ = device.reports("d/events/rpc", "{\(probes)}")
+        let rest = #""params":{"temperature:101":{"tC":6}}"#
+        #expect(device.ends("d/events/rpc", #"{"method":"NotifyStatus",\#(rest)}"#) == [])
+        #expect(device.ends("d/events/rpc", #"{"method":"NotifyFullStatus",\#(rest)}"#) == ["temperature:100.tC"])
+    }
+
     @Test func `a Shelly keeps its power current, but not the temperature of a battery sensor`() {
         var device = WatchedDevice(.shelly)
         #expect(device.holds("switch:0.apower", .number(0), after: "d/status/sys", #"{"uptime":5}"#) == true)

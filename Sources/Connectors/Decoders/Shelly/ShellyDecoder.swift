@@ -23,6 +23,8 @@ struct ShellyDecoder: Decoder {
         "*:*.apower", "*:*.current", "*:*.output", "input:*.state", "cover:*.state", "cover:*.current_pos", "*:1??.*",
     ])
 
+    private static let addOnComponents: Glob = Glob("*:1??")
+
     /// A switch also has a temperature, which is that of its own circuit. Gen 1 counts its energy from each boot.
     private static let traits = TraitTable(patterns: [
         "*aenergy.total": SeriesTraits(kind: .counter), "*counts.total": SeriesTraits(kind: .counter),
@@ -96,6 +98,8 @@ struct ShellyDecoder: Decoder {
     private func notification(_ json: JSONValue, _ decoded: inout Decoded) throws(Rejection) {
         guard let parameters = json["params"] else { throw Rejection(.missingPath, "$.params: not in the document") }
         let time = parameters["ts"]?.time
+        // A probe that the owner has removed sends no `null`, and its last value must not hold for ever.
+        if json.text("method") == "NotifyFullStatus" { decoded.listedObjects = Self.addOnComponents }
         guard json.text("method") == "NotifyEvent" else {
             return try decoded.add(parameters, as: "", time: time, skipping: Self.skipped, units: Units.shelly)
         }

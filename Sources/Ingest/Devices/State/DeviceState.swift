@@ -146,6 +146,7 @@ package struct DeviceState: Sendable {
             let before = exchange(&outcome.counts, with: DeviceCounts())
             outcome.rejections = []
             let earlierReports = outcome.sourceReports.count
+            if let objects: Glob = decoded.listedObjects { addAbsent(objects, to: &decoded) }
             declared.describe(decoded)
             let rules = input.rules.apply(to: &decoded)
             declared.add(decoded.traits, rules: input.rules)
@@ -183,6 +184,16 @@ package struct DeviceState: Sendable {
         guard case .reordered(let sent, let declared) = heading else { return reorderedColumns = nil }
         let notice: DeviceNotice = .columnsReordered(sent: sent, declared: declared)
         if exchange(&reorderedColumns, with: notice) != notice { outcome.notices.append(notice) }
+    }
+
+    /// Ends the values of the objects that a message with the whole state lacks.
+    private func addAbsent(_ objects: Glob, to decoded: inout Decoded) {
+        func object(of metric: String) -> String { String(metric.prefix { $0 != "." }) }
+        let present: Set<String> = Set((decoded.measurements.map(\.metric) + decoded.absent).map(object))
+        for metric in series.slots.map({ source.declarations.decodedName(of: $0.series.metric) })
+        where objects.matches(object(of: metric)) && !present.contains(object(of: metric)) {
+            decoded.addAbsent(metric)
+        }
     }
 
     private func isBatch(_ decoded: Decoded, _ input: RoutedMessage) -> Bool {
