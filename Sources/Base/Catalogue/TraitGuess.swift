@@ -7,8 +7,8 @@ import Model
 struct TraitGuess {
     /// Words before a medium that comes through a pipe.
     private static let supplies: [String] = [
-        "cold", "hot", "warm", "tap", "main", "mains", "city", "town", "drinking", "domestic", "house", "home",
-        "garden", "irrigation", "smart", "natural", "erd", "stadt",
+        "cold", "hot", "warm", "tap", "main", "mains", "city", "town", "domestic", "house", "home",
+        "smart", "natural", "erd", "stadt",
     ]
     /// Endings that make a name that of a meter.
     private static let meters: [String] = [

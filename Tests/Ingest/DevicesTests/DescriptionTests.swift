@@ -76,6 +76,14 @@ import Testing
         #expect(read("1.5", topic: topic) == ["energy_today kWh: kWh resetting-counter"])
     }
 
+    @Test mutating func `an announced unit alone makes no meter`() {
+        let topic = "shed/sensor/rainwater_volume/state"
+        announce(#""unit_of_meas":"L""#, topic: topic)
+        #expect(read("500", topic: topic) == ["rainwater_volume L: L sample"])
+        announce(#""unit_of_meas":"L","dev_cla":"water""#, topic: topic)
+        #expect(read("500", topic: topic) == ["rainwater_volume L: L counter"])
+    }
+
     @Test mutating func `the decoder outranks an announcement`() {
         let topic = "tele/shed/SENSOR"
         kind = .tasmota

@@ -61,7 +61,7 @@ struct DeclaredTraits: Sendable {
             traits.impliedUnit = nil
             traits.quantity = nil
         }
-        if traits.kind == .sample, own.isSentOnChange == true { traits.kind = nil }
+        if traits.kind == .sample, own.isSentOnChange == true { traits.kind = .held }
         let names: [String] = [series.metric, traits.name].compactMap(\.self)
         if names.contains(where: { Self.resets(named: $0, announced: traits) }) { traits.kind = .resettingCounter }
         return traits

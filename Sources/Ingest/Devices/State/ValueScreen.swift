@@ -73,6 +73,9 @@ struct ValueScreen: Sendable {
         for (index, found) in decoded.measurements.enumerated() where found.unit == nil {
             guard case .number = found.value else { continue }
             let name: String = rules.storedName(of: found.metric)
+            if rules.rule(for: found.metric)?.unit == nil {
+                decoded.descriptions[found.metric]?.preventCounterByUnit(Series(device: series.device, metric: name))
+            }
             let isStoredWithoutUnit: Bool =
                 if let last: Reading = series.latest(metric: name), case .number = last.value {
                     last.series.unit == nil
@@ -83,5 +86,15 @@ struct ValueScreen: Sendable {
                 decoded.measurements[index].unit = decoded.descriptions[found.metric]?.impliedUnit
             }
         }
+    }
+}
+
+extension SeriesTraits {
+    /// Keeps an announced unit from making a counter of a value that is not announced as a total. In litres,
+    /// `rainwater_volume` would be taken for a meter, and its refills for consumption.
+    fileprivate mutating func preventCounterByUnit(_ series: Series) {
+        guard kind == nil, !["energy", "gas", "water"].contains(quantity) else { return }
+        let withUnit: Series = Series(device: series.device, metric: series.metric, unit: impliedUnit)
+        if SeriesMeaning(of: withUnit).kind.isCounter, !SeriesMeaning(of: series).kind.isCounter { kind = .sample }
     }
 }
