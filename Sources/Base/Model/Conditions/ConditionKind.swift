@@ -89,12 +89,12 @@ package struct ConditionKind: Hashable, Sendable {
         remedy: "check the wires, the supply and the sensor")
     package static let probesRenumbered = ConditionKind(
         "probes-renumbered", .degraded,
-        "A Tasmota has given the name of one probe to another. The values under that name are not stored.",
+        "A Tasmota has given the name of one probe to another. Each series keeps its own probe, or has no value.",
         remedy: "repair the missing probe, and restart the Tasmota; or check which probe each rule needs, "
             + "and accept the new names with sudo systemctl reload covey")
     package static let probeReplaced = ConditionKind(
         "probe-replaced", .warning,
-        "A Tasmota's probe has recently been replaced, and the new one continues its series. The end is not notified.",
+        "A Tasmota's series has recently passed to another probe. The end of this condition is not notified.",
         remedy: "check that the new probe is in the place of the old one")
     package static let sinkUnavailable = ConditionKind(
         "sink-unavailable", .degraded, "The sink of an upload is unreachable, or does not accept readings.",

@@ -96,7 +96,8 @@ package struct TasmotaDecoder: Decoder {
             let paths: [String] = all.map(\.metric).filter { $0.hasPrefix(name + ".") }
             guard !name.contains("."), paths.contains(name + ".Temperature") else { return nil }
             let selected: [String] = settings.paths.filter { paths.contains($0.path) }.map { $0.metric ?? $0.path }
-            return Probe(name: name, id: id, metrics: settings.paths.isEmpty ? paths : selected)
+            let isRenamable: Bool = settings.paths.isEmpty
+            return Probe(name: name, id: id, metrics: isRenamable ? paths : selected, isRenamable: isRenamable)
         }
     }
 }

@@ -55,7 +55,7 @@ package enum DeviceNotice: Hashable, Sendable, CustomStringConvertible {
     case ambiguousPath(NumberedPath, other: String)
     /// A new element of a list continues the series of one that has left.
     case elementReplaced(series: String, former: String, new: ElementName)
-    /// A probe with an unknown id continues the series of another.
+    /// A new probe, or one that the owner has accepted, continues the series of another.
     case probeReplaced(name: String, old: String, new: String)
     /// A header line has the declared names in another order.
     case columnsReordered(sent: [String], declared: [String])
@@ -92,7 +92,7 @@ package enum DeviceNotice: Hashable, Sendable, CustomStringConvertible {
             "\(excerpt(new.selector.utf8)) continues the series \(series) of \(excerpt(former.utf8)): "
                 + "reload if it replaces that one, or select the elements in `paths`"
         case .probeReplaced(let name, let old, let new):
-            "the new probe \(excerpt(new.utf8)) replaces \(excerpt(old.utf8)), and continues the series of \(name)"
+            "the probe \(excerpt(new.utf8)) replaces \(excerpt(old.utf8)), and continues the series of \(name)"
         case .columnsReordered(let sent, let declared):
             "its header has the order \(Self.list(sent)), but `columns` has \(Self.list(declared))"
         case .otherType(let metric, let sibling):

@@ -4,7 +4,7 @@ import Model
 import Testing
 
 /// A Tasmota with DS18B20 probes. Each probe's temperature is its place in the alphabet, so that values show their probe.
-@Suite struct ProbeTests {
+@Suite struct ProbeNamesTests {
     private var state = DeviceState(id: DeviceID("d"), createdAt: start)
     private var settings = DecoderSettings()
     private var stored: [Reading] = []
@@ -13,9 +13,9 @@ import Testing
 
     init() { outcome = state.process([], now: start) }
 
-    /// Sends the probes with these one-letter ids, and returns the stored temperatures.
+    /// Sends the probes with these one-letter ids. Returns the number in each stored name with its probe, as in `1A 2B`.
     @discardableResult
-    private mutating func send(_ ids: String, retained: Bool = false) -> [Double] {
+    private mutating func send(_ ids: String, retained: Bool = false) -> String {
         let members = ids.utf8.enumerated().map { place, id in
             let name = ids.count == 1 ? "DS18B20" : "DS18B20-\(place + 1)"
             return #""\#(name)":{"Id":"0316\#(UnicodeScalar(id))","Temperature":\#(id - 64)}"#
@@ -27,37 +27,41 @@ import Testing
         if state.needsRecall(for: [input]) { state.recall(stored, for: [input]) }
         outcome = state.process([input], now: after(.seconds(second)))
         for reading in outcome.readings { stored = stored.filter { $0.series != reading.series } + [reading] }
-        return outcome.readings.compactMap(\.value.asNumber)
+        return outcome.readings.compactMap { reading in
+            let number = reading.series.metric.drop { $0 != "-" }.dropFirst().prefix(1)
+            return reading.value.asNumber.map { "\(number)\(UnicodeScalar(UInt8($0) + 64))" }
+        }.joined(separator: " ")
     }
 
     private var hasFault: Bool { state.health.renumberedProbes != nil }
 
+    private var ends: [String] { outcome.sourceReports.compactMap(\.end?.metric) }
+
     @Test mutating func `a name that passes to a known probe has no value until its own returns`() {
         send("A")
-        #expect(send("AB") == [1, 2])
-        #expect(send("B") == [] && hasFault)
-        #expect(outcome.sourceReports.compactMap(\.end?.metric) == ["DS18B20.Temperature"])
-        #expect(outcome.counts.rejected.total == 1)
-        #expect(send("AB") == [1, 2] && !hasFault)
-        #expect(send("A") == [1] && state.health.replacedProbe == nil)
+        #expect(send("AB") == "1A 2B")
+        #expect(send("B") == "2B" && hasFault && ends == ["DS18B20.Temperature"])
+        #expect(send("AB") == "1A 2B" && !hasFault)
+        #expect(send("A") == "A" && state.health.replacedProbe == nil)
     }
 
-    @Test mutating func `only the names after a failed probe end`() {
-        send("ABC")
-        #expect(send("AC") == [1])
-        #expect(state.health.renumberedProbes?.contains("of DS18B20-2 are") == true)
+    @Test mutating func `the probes after a failed one stay in their series`() {
+        send("ABCD")
+        #expect(send("ACD") == "1A 3C 4D" && hasFault && ends == ["DS18B20-2.Temperature"])
     }
 
     @Test mutating func `an unknown probe is a replacement, with one notice`() {
         send("AB")
-        #expect(send("AC") == [1, 3] && outcome.notices.count == 1)
-        #expect(send("AC") == [1, 3] && outcome.notices.isEmpty)
+        #expect(send("AC") == "1A 2C" && outcome.notices.count == 1)
+        #expect(send("AC") == "1A 2C" && outcome.notices.isEmpty)
         #expect(!hasFault && state.health.replacedProbe != nil && state.health.mixing == nil)
     }
 
     @Test mutating func `an added probe replaces none that is still there`() {
         send("BC")
-        #expect(send("ABC") == [3] && hasFault)
+        #expect(send("ABC") == "1B 2C" && hasFault && outcome.counts.rejected.total == 1)
+        state.acceptProbeOrder()
+        #expect(send("ABC") == "1A 2B 3C" && !hasFault)
     }
 
     @Test mutating func `the fault outlasts a restart, and ends when the owner accepts the order`() {
@@ -65,10 +69,10 @@ import Testing
         send("BC")
         state = DeviceState(id: DeviceID("d"), createdAt: start)
         state.recall(stored, for: [])
-        #expect(hasFault && send("BC") == [])
+        #expect(hasFault && send("BC") == "2B 3C")
         state.acceptProbeOrder()
-        #expect(send("BC") == [2, 3] && !hasFault && state.health.mixing == nil)
-        #expect(send("ABC") == [3], "the acceptance is used up")
+        #expect(send("BC") == "1B 2C" && !hasFault && state.health.replacedProbe != nil)
+        #expect(send("ABC") == "1B 2C" && hasFault, "the acceptance is used up")
     }
 
     @Test mutating func `an order that was accepted at a peer holds after a takeover`() {
@@ -79,18 +83,17 @@ import Testing
         send("BC")
         _ = standby.activeOnPeer(now: start)
         state = standby
-        #expect(send("BC") == [2, 3])
+        #expect(send("BC") == "1B 2C")
     }
 
     @Test mutating func `a retained message changes nothing`() {
         send("AB")
         send("BC", retained: true)
-        #expect(!hasFault && state.retainedReadings.isEmpty && send("AB") == [1, 2])
+        #expect(!hasFault && state.retainedReadings.isEmpty && send("AB") == "1A 2B")
     }
 
-    @Test mutating func `a selected path ends too`() {
+    @Test mutating func `a selected path ends`() {
         settings.paths = [PathSetting(path: "DS18B20-1.Temperature", metric: "frost")]
-        #expect(send("ABC") == [1] && send("BC") == [])
-        #expect(outcome.sourceReports.compactMap(\.end?.metric) == ["frost"])
+        #expect(send("ABC") == "A" && send("BC") == "" && ends == ["frost"])
     }
 }
