@@ -142,7 +142,7 @@ package struct Decoded: Hashable, Sendable {
     package var isOfSleeper = false
     /// The values that senders of this format send only when they change.
     package var sentOnChange: SentOnChange?
-    /// For a message with the device's whole state: the objects that are gone if it lacks them.
+    /// The pattern of the objects that this message lists completely. One that it lacks is gone.
     package var listedObjects: Glob?
     /// What this format, template or announcement says about its metrics.
     package var traits: TraitTable?

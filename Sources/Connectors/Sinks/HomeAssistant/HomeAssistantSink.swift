@@ -57,7 +57,7 @@ package actor HomeAssistantSink: SessionSink {
     private var isAvailable: [DeviceID: Bool] = [:]
 
     private let showsEnds: Bool
-    /// With ``showsEnds``, what was published for each announced series on this connection.
+    /// The availability last published for each announced series on this connection. Empty without ``showsEnds``.
     private var isCurrent: [Series: Bool] = [:]
 
     /// Overdue series of living devices, which are published as unknown.

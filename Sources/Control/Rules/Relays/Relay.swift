@@ -69,7 +69,7 @@ package enum RelayReport: Hashable, Sendable {
     case presenceChanged
     /// The protection of its device has switched it off, for a cause such as `overpower`. That may be old news.
     case tripped(String)
-    /// Its device has no cause for a trip of this kind, or no longer has one.
+    /// The relay's device reports no cause for a trip of this kind.
     case tripEnded(TripKind)
 }
 

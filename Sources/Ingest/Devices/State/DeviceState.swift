@@ -85,7 +85,7 @@ package struct DeviceState: Sendable {
         screen.needsRecall(for: messages) || probes.needsRecall
     }
 
-    /// Learns the types and units of the stored series, and which probe, element of a list or endpoint has which.
+    /// Learns the types and units of the stored series, and the probe, list element or endpoint behind each.
     ///
     /// - Parameter stored: The newest reading of each series of this device, the oldest first.
     package mutating func recall(_ stored: [Reading], for messages: [RoutedMessage]) {
