@@ -23,6 +23,7 @@ enum { MOSQ_EVT_CLIENT_OFFLINE = 28 };
 #pragma weak mosquitto_client_id
 #pragma weak mosquitto_client_sub_count
 #pragma weak mosquitto_client_username
+#pragma weak mosquitto_log_printf
 #pragma weak mosquitto_property_add_string_pair
 
 static inline uint64_t microseconds(clockid_t clock) {

@@ -1,6 +1,7 @@
 // Tells the next run of the broker that messages have ended with this one. Stamps cannot show that, as each run counts from 1.
 //
-// A file exists while the broker has acknowledged messages that neither a gateway nor its database has. It holds the time of the first.
+// A file holds the time of the first acknowledged message that neither a gateway nor the broker's database has.
+// The file stays when there is no such message, because a full card has no space for a new one.
 // Times are Unix milliseconds, and 0 for none.
 #pragma once
 
@@ -27,16 +28,20 @@ struct loss_mark {
     uint64_t since[LOSS_REASONS];
     // The time for the notice: what the file held at the start, or that of a later overflow.
     uint64_t announced;
+    // UINT64_MAX if the file has yet to be created.
     uint64_t written;
 };
 
 static inline void read_loss_mark(struct loss_mark *mark, const char *database) {
     snprintf(mark->path, sizeof mark->path, "%s.covey-loss", database);
+    mark->written = UINT64_MAX;
     const int file = open(mark->path, O_RDONLY | O_CLOEXEC);
     if (file < 0) return;
     char text[24] = {0};
-    if (read(file, text, sizeof text - 1) > 0) mark->announced = strtoull(text, NULL, 10);
+    const bool has_text = read(file, text, sizeof text - 1) > 0;
     close(file);
+    if (!has_text) return;
+    mark->announced = strtoull(text, NULL, 10);
     mark->since[LOSS_UNREPORTED] = mark->announced;
     mark->written = mark->announced;
 }
@@ -49,7 +54,6 @@ static inline bool write_loss_mark(struct loss_mark *mark) {
     }
     if (first == mark->written) return false;
     mark->written = first;
-    if (first == 0) return unlink(mark->path) == 0;
     // It is overwritten in place, so that a power cut leaves the old time or the new one.
     const int file = open(mark->path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
     if (file < 0) return false;

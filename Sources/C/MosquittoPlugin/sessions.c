@@ -17,6 +17,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include "../CCovey/include/stamp_check.h"
@@ -71,6 +72,8 @@ struct sessions {
     struct loss_mark loss;
     // 0 unless a save is under way.
     uint64_t save_requested_at;
+    // The last save that was due found too little free space.
+    bool is_save_postponed;
     uint64_t next_settings_check;
     // The length of a restored queue is unknown. Without this, each start would add as much again.
     bool was_database_full;
@@ -207,6 +210,25 @@ static uint64_t file_size(const char *path) {
     return stat(path, &status) == 0 ? (uint64_t)status.st_size : 0;
 }
 
+// Returns the bytes of mosquitto's data and stack, including those in swap, or 0 if they are unknown.
+static uint64_t memory_size(void) {
+    FILE *file = fopen("/proc/self/statm", "re");
+    if (!file) return 0;
+    uint64_t pages = 0;
+    if (fscanf(file, "%*s %*s %*s %*s %*s %" SCNu64, &pages) != 1) pages = 0;
+    fclose(file);
+    return pages * (uint64_t)sysconf(_SC_PAGESIZE);
+}
+
+// mosquitto 2.0 ignores some write errors, and then replaces its database with an incomplete one.
+// The size of the new database is unknown, but its contents take more space in memory than in the file.
+static bool has_space_to_save(const struct options *options) {
+    char path[PATH_MAX];
+    memcpy(path, options->database, sizeof path);
+    struct statvfs status;
+    return statvfs(dirname(path), &status) != 0 || (uint64_t)status.f_bavail * status.f_frsize > memory_size();
+}
+
 // mosquitto syncs the new database, but not its name.
 static void sync_folder(const struct options *options) {
     char path[PATH_MAX];
@@ -246,6 +268,22 @@ static void finish_message(struct sessions *sessions, uint64_t now) {
     sessions->delivery = UNWANTED;
 }
 
+static void request_save(struct sessions *sessions, uint64_t now) {
+    const bool was_postponed = sessions->is_save_postponed;
+    sessions->is_save_postponed = !has_space_to_save(&sessions->options);
+    if (sessions->is_save_postponed) {
+        if (!was_postponed) {
+            mosquitto_log_printf(MOSQ_LOG_WARNING, "covey: not enough free space to save %s; free some space", sessions->options.database);
+        }
+        // This makes the save due again after the shortest pause.
+        schedule_subscriptions(&sessions->schedule, now);
+        return;
+    }
+    sessions->loss.since[LOSS_UNSAVED] = 0;
+    sessions->save_requested_at = now;
+    raise(SIGUSR1);
+}
+
 // Runs at each tick, and before each message is delivered.
 static int on_progress(int event, void *event_data, void *user_data) {
     (void)event;
@@ -259,11 +297,7 @@ static int on_progress(int event, void *event_data, void *user_data) {
         charge_save(&sessions->schedule, file_size(sessions->options.database), now);
     }
     if (sessions->save_requested_at == 0 && write_loss_mark(&sessions->loss)) sync_folder(&sessions->options);
-    if (begin_save(&sessions->schedule, now)) {
-        sessions->loss.since[LOSS_UNSAVED] = 0;
-        sessions->save_requested_at = now;
-        raise(SIGUSR1);
-    }
+    if (begin_save(&sessions->schedule, now)) request_save(sessions, now);
     if (now >= sessions->next_settings_check) {
         sessions->next_settings_check = now + SETTINGS_INTERVAL;
         if (lacks_access_files(sessions->options.settings)) {
@@ -299,7 +333,7 @@ struct sessions *covey_sessions_start(mosquitto_plugin_id_t *identifier, const s
     struct options options = {0};
     for (int index = 0; index < option_count; index++) read_option(&options, given[index].key, given[index].value);
     const bool has_functions = mosquitto_client_address && mosquitto_client_clean_session && mosquitto_client_id &&
-                               mosquitto_client_sub_count && mosquitto_client_username;
+                               mosquitto_client_sub_count && mosquitto_client_username && mosquitto_log_printf;
     if (!has_functions || file_size(options.settings) == 0 || lacks_access_files(options.settings)) return NULL;
     struct sessions *sessions = calloc(1, sizeof *sessions);
     if (!sessions) return NULL;
@@ -319,8 +353,8 @@ uint64_t covey_sessions_lost_since(const struct sessions *sessions) { return ses
 void covey_sessions_stop(struct sessions *sessions) {
     if (!sessions) return;
     finish_message(sessions, uptime_milliseconds());
-    // mosquitto saves when it stops.
-    sessions->loss.since[LOSS_UNSAVED] = 0;
+    // mosquitto saves when it stops, but that may fail on a full card.
+    if (has_space_to_save(&sessions->options)) sessions->loss.since[LOSS_UNSAVED] = 0;
     if (write_loss_mark(&sessions->loss)) sync_folder(&sessions->options);
     for (size_t index = 0; index < sizeof callbacks / sizeof *callbacks; index++) {
         mosquitto_callback_unregister(sessions->identifier, callbacks[index].event, callbacks[index].function, NULL);
