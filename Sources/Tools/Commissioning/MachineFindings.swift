@@ -67,7 +67,7 @@ package struct StorageFacts: Sendable {
         guard let ownership else {
             return Finding(
                 check, .warning, "\(path) does not exist: the gateway tries to create it",
-                remedy: "sudo install -d -o \(account.name) -m 750 \(path)")
+                remedy: "mount its disk; for a new folder, run sudo install -d -o \(account.name) -m 750 \(path)")
         }
         if isReadOnly {
             return Finding(

@@ -52,7 +52,8 @@ package func examine(configuration path: String) async -> [Finding] {
         checks += AddressCheck(configuration: configuration).all
         checks += PeerCheck(configuration: configuration, gateway: gateway).all
         findings += gateway.findings(configuration: path) + (await Check.runAll(checks, within: checkLimit))
-        return path == ServiceCommand.configuration ? findings + DriverDropIn.findings(configuration) : findings
+        guard path == ServiceCommand.configuration else { return findings }
+        return findings + DriverDropIn.findings(configuration) + WritablePaths.findings()
     }
 }
 

@@ -21,7 +21,7 @@ extension IdentityConfiguration {
             "The gateway's name in MQTT topics, uploads and the cluster. It cannot contain spaces, `/`, `+` or `#`.")
         dataDirectory = table.value(
             "data_dir", .path, default: "/var/lib/covey",
-            "The folder for readings and other data. Each gateway needs its own, on persistent storage. Another location needs `ReadWritePaths=` in the systemd unit."
+            "The folder for readings and other data. Each gateway needs its own, on persistent storage. Another location needs `ReadWritePaths=-PATH` in the systemd unit. The dash lets alarms run while that disk is missing."
         )
         node = table.optional(
             "node", Self.nodeID, unset: "created at the first start",
