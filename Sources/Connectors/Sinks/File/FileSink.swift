@@ -5,8 +5,8 @@ import Threads
 /// Appends each batch as one line of JSON to a file. A thread of its own writes the file, and a batch is accepted only
 /// after a sync.
 ///
-/// A full file is renamed to `PATH.1`, `PATH.2`, … and never removed: its reader decides when to delete it. If a sync
-/// fails, the batch may be in the file twice. Readers remove duplicates by (node, log, offset), as for every sink.
+/// A full file is renamed to `PATH.1`, `PATH.2`, and so on. If a sync fails, the batch may be in the file twice.
+/// Readers remove duplicates by (node, log, offset), as for every sink.
 package final class FileSink: Sink {
     private let writer: Result<Writer, ThreadError>
     private let layout: BatchLayout
@@ -14,10 +14,15 @@ package final class FileSink: Sink {
     /// - Parameters:
     ///   - path: A file, or a directory in which `readings.jsonl` is created.
     ///   - rotateAt: The maximum size of a file, unless a single batch is larger.
-    package init(path: String, rotateAt: ByteCount = .mebibytes(64), layout: BatchLayout = .json) {
+    ///   - keptFiles: The number of renamed files to keep. With `nil`, their reader decides when to delete them.
+    package init(
+        path: String, rotateAt: ByteCount = .mebibytes(64), keptFiles: Int? = nil, layout: BatchLayout = .json
+    ) {
         self.layout = layout
         writer = Result { () throws(ThreadError) in
-            Writer(LineFile(path: path, rotateAt: rotateAt.rawValue), on: try ThreadExecutor(name: "covey-file"))
+            Writer(
+                LineFile(path: path, rotateAt: rotateAt.rawValue, keptFiles: keptFiles),
+                on: try ThreadExecutor(name: "covey-file"))
         }
     }
 

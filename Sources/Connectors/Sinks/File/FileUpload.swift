@@ -6,10 +6,15 @@ import Uploads
 struct FileUpload: SinkConnector {
     static let name = "file"
     static let summary = "Appends each batch to a file, as one line of JSON."
-    static let example = #"path = "/var/lib/covey/readings.jsonl""#
+    static let example = """
+        path = "/var/lib/covey/readings.jsonl"
+        keep_files = 4
+        """
 
     let path: String
     let rotateAt: ByteCount
+    /// The number of rotated files to keep; `nil` keeps all.
+    let keptFiles: Int?
     let layout: BatchLayout
 
     init?(_ table: TableReader) {
@@ -19,8 +24,16 @@ struct FileUpload: SinkConnector {
         rotateAt = table.value(
             "rotate_at", .size(.kibibytes(64) ... .mebibytes(1 << 20)), default: .mebibytes(64),
             "When the file reaches this size, it is renamed and a new one is started.")
+        keptFiles = table.optional(
+            "keep_files", .integer(1...100_000), unset: "all",
+            "How many of the renamed files to keep. Older ones are deleted, even if no program has read them.")
         layout = table.layout()
         guard let path else { return nil }
+        if !table.has("keep_files") {
+            table.note(
+                "path", "gets new files until the disk is full, unless another program deletes them",
+                suggestion: "add `keep_files = 4` to delete the oldest")
+        }
         self.path = path
     }
 
@@ -29,7 +42,9 @@ struct FileUpload: SinkConnector {
 
     func identity(node: NodeID) -> String { localIdentity(node: node) }
 
-    func makeSink(_ context: SinkContext) -> any Sink { FileSink(path: path, rotateAt: rotateAt, layout: layout) }
+    func makeSink(_ context: SinkContext) -> any Sink {
+        FileSink(path: path, rotateAt: rotateAt, keptFiles: keptFiles, layout: layout)
+    }
 
     func probe(_ probe: SinkProbe) -> [Finding] { [probe.checkFolder(of: path)] }
 }

@@ -1,4 +1,5 @@
 import Glibc
+import Posix
 
 /// A failed file operation, as text for users.
 struct FileFailure: Error, Hashable {
@@ -16,16 +17,18 @@ struct FileFailure: Error, Hashable {
 struct LineFile: ~Copyable {
     private let path: String
     private let rotateAt: Int64
+    private let keptFiles: Int?
     private var descriptor: CInt?
     private var size: Int64 = 0
     private var nextNumber = 1
 
     /// In a directory, the file `readings.jsonl` is used.
-    init(path: String, rotateAt: Int64) {
+    init(path: String, rotateAt: Int64, keptFiles: Int?) {
         var status = stat()
         let isDirectory = path.hasSuffix("/") || (stat(path, &status) == 0 && status.st_mode & S_IFMT == S_IFDIR)
         self.path = isDirectory ? (path.hasSuffix("/") ? path : path + "/") + "readings.jsonl" : path
         self.rotateAt = rotateAt
+        self.keptFiles = keptFiles
     }
 
     deinit {
@@ -70,7 +73,26 @@ struct LineFile: ~Copyable {
         return ours.st_ino != theirs.st_ino || ours.st_dev != theirs.st_dev || theirs.st_size != size
     }
 
+    /// The numbers of the rotated files, ascending.
+    private var rotatedNumbers: [Int] {
+        let prefix: String = (path.split(separator: "/").last ?? "") + "."
+        return File.names(in: File.parent(of: path)).compactMap { name in
+            // A longer number is a date that another program has appended.
+            guard let number = Int(name.dropFirst(prefix.count)), (1..<10_000_000).contains(number) else { return nil }
+            return name == prefix + String(number) ? number : nil
+        }.sorted()
+    }
+
+    private func deleteSurplusFiles() throws(FileFailure) {
+        guard let keptFiles else { return }
+        for number in rotatedNumbers.dropLast(keptFiles) {
+            guard unlink("\(path).\(number)") == 0 else { throw FileFailure("delete", "\(path).\(number)") }
+        }
+    }
+
     private mutating func open() throws(FileFailure) {
+        // This comes first, as the disk may be full of them.
+        try deleteSurplusFiles()
         let opened = Glibc.open(path, O_RDWR | O_CREAT | O_APPEND | O_CLOEXEC, 0o640)
         guard opened >= 0 else { throw FileFailure("open", path) }
         do throws(FileFailure) {
@@ -92,14 +114,15 @@ struct LineFile: ~Copyable {
 
     private mutating func rotate() throws(FileFailure) {
         close()
+        // The number of a deleted file would make the newest file look like the oldest.
+        if keptFiles != nil { nextNumber = (rotatedNumbers.last ?? 0) + 1 }
         while access("\(path).\(nextNumber)", F_OK) == 0 { nextNumber += 1 }
         guard rename(path, "\(path).\(nextNumber)") == 0 else { throw FileFailure("rename", path) }
         try syncDirectory()
     }
 
     private func syncDirectory() throws(FileFailure) {
-        let end = path.lastIndex(of: "/")
-        let directory = end.map { $0 == path.startIndex ? "/" : String(path[..<$0]) } ?? "."
+        let directory = File.parent(of: path)
         let opened = Glibc.open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
         guard opened >= 0 else { throw FileFailure("open", directory) }
         defer { Glibc.close(opened) }
