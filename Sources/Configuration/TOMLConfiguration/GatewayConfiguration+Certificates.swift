@@ -25,7 +25,8 @@ extension GatewayConfiguration {
             let day = UnixTime(end * 1000).iso8601.prefix(10)
             return Condition(
                 .certificateExpiring, path,
-                "the certificate in \(path) \(end < now ? "has expired" : "expires") on \(day)")
+                "the certificate in \(path) \(end < now ? "has expired" : "expires") on \(day); "
+                    + ConditionKind.certificateExpiring.remedy)
         }
     }
 }

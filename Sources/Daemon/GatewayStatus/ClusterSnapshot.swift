@@ -84,7 +84,9 @@ package final class ClusterSnapshot: Sendable {
                 "the gateway at \(other.address) speaks protocol \(other.major), this one "
                     + "\(cluster.setup.version.major): neither understands the other, upgrade the older one")
         }
-        if let certificateRemark { add(.certificateExpiring, certificateRemark) }
+        if let certificateRemark {
+            add(.certificateExpiring, "\(certificateRemark); \(ConditionKind.certificateExpiring.remedy)")
+        }
         for reason in cluster.keyReasons { add(.keyRotationStalled, reason) }
         let members = cluster.membership.members
         let missing = members.filter { $0.state == .suspect || $0.state == .dead }

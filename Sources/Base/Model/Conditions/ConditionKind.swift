@@ -142,7 +142,8 @@ package struct ConditionKind: Hashable, Sendable {
         "protocol-mismatch", .degraded, "Another gateway speaks an incompatible protocol.",
         remedy: "upgrade the older gateway")
     package static let certificateExpiring = ConditionKind(
-        "certificate-expiring", .degraded, "A certificate that the configuration names has expired, or will soon.",
+        "certificate-expiring", .degraded,
+        "The certificate of the web UI, or one that the configuration names, has expired, or will soon.",
         remedy: "replace the certificate, and run sudo systemctl reload covey")
     package static let keyRotationStalled = ConditionKind(
         "key-rotation-stalled", .degraded, "A change of the cluster's key does not progress.",

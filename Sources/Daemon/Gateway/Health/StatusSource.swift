@@ -28,6 +28,7 @@ struct StatusSource: Sendable {
     let control: ControlService
     let site: SiteService
     let rules: RuleService
+    let web: WebListener
     let crashes: CrashRecord
     let files: DataDirectory
     let instruments: Instruments
@@ -80,8 +81,9 @@ struct StatusSource: Sendable {
             + history.hours.conditions + crashes.conditions + ignoredAdjustments
             + files.conditions(isLasting: site.lacks)
         let idle = StatusSnapshot.idleUploads(among: configuration.current.uploads, at: context.clock.stamp)
-        let certificates = conditions.certificates.conditions(
-            of: configuration, now: now, wall: context.clock.stamp.wall)
+        let wall: UnixTime = context.clock.stamp.wall
+        let certificates: [Condition] =
+            conditions.certificates.conditions(of: configuration, now: now, wall: wall) + web.conditions(at: wall)
         let bridges: [Condition] = await context.offlineBridges(core)
         return StatusSnapshot(
             gateway: context.name, node: core.identity?.node ?? context.node, version: programVersion,

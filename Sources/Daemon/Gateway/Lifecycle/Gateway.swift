@@ -82,7 +82,9 @@ package final class Gateway: Sendable {
             files: files)
         status = StatusSource(
             history: history, supervisor: supervisor, devices: devices, brokers: brokers, sinks: uploads.sinks,
-            cluster: cluster, control: control, site: site, rules: rules, crashes: crashes, files: files,
+            cluster: cluster, control: control, site: site, rules: rules,
+            web: WebListener(address: assembly.configuration.api.webListen, credentials: control.webCredentials),
+            crashes: crashes, files: files,
             instruments: assembly.instruments, card: CardMeter(folder: assembly.configuration.gateway.dataDirectory),
             findings: assembly.storage.findings)
         wanted = Mutex(assembly.configuration)
@@ -90,13 +92,11 @@ package final class Gateway: Sendable {
 
     func makeBackend() -> GatewayBackend {
         let limits = LimitRoutes(context: context, control: control, task: adjustments)
-        let listener = WebListener(
-            address: context.live.snapshot.started.api.webListen, credentials: control.webCredentials)
         return GatewayBackend(
             source: status, values: values,
             catalogue: CatalogueRoutes(history: history, control: control, task: catalogue),
             limits: limits, uploadService: uploads,
-            web: WebRoutes(context: context, listener: listener, settings: control.pageSettings), tails: tails,
+            web: WebRoutes(context: context, listener: status.web, settings: control.pageSettings), tails: tails,
             feed: EventFeed { [status, updates = LiveUpdates()] in await updates.next(from: status, limits) })
     }
 

@@ -17,6 +17,8 @@ struct WebCredentials: Hashable, Sendable {
 
     /// Apple's systems trust no certificate that is valid for longer.
     private static let validDays: Int64 = 825
+    /// A renewal needs somebody with a terminal, and reaches every phone. So the notice is longer than for a file.
+    private static let noticeDays: Int64 = 60
     private static let day: Int64 = 86_400_000
 
     /// - Parameter hosts: Names and IPv4 addresses for the certificate.
@@ -59,6 +61,17 @@ struct WebCredentials: Hashable, Sendable {
         copy.readToken = Self.newToken()
         copy.controlToken = Self.newToken()
         return copy
+    }
+
+    /// Returns a fault if the certificate has expired, or will soon. It is never replaced unasked, as clients pin it.
+    func expiry(at now: UnixTime) -> Condition? {
+        let end: UnixTime = UnixTime(certificate.validity.to * 1000)
+        guard end.rawValue - now.rawValue < Self.noticeDays * Self.day else { return nil }
+        let remedy: String = "run sudo covey web --renew, sign the phones in again, and give any proxy the new one"
+        let verb: String = end < now ? "has expired" : "expires"
+        return Condition(
+            .certificateExpiring, "web UI",
+            "the certificate of the web UI \(verb) on \(end.iso8601.prefix(10)); \(remedy)", remedy: remedy)
     }
 
     static func newToken() -> String { random(16).hexText }

@@ -46,6 +46,12 @@ final class WebListener: Sendable {
 
     var state: State { current.withLock(\.self) }
 
+    /// Returns the faults of the certificate that clients get.
+    func conditions(at now: UnixTime) -> [Condition] {
+        guard case .open(let grants) = state, let expiry = grants.credentials.first?.expiry(at: now) else { return [] }
+        return [expiry]
+    }
+
     /// Follows the credentials. A change ends all connections, so that a revoked token keeps no stream.
     ///
     /// - Parameter serve: Listens with this access until it is cancelled, and calls `ready` once clients are served.
