@@ -31,9 +31,6 @@ package struct Correction: Hashable, Sendable {
         }
     }
 
-    /// Of a cluster, including those that are undone.
-    package static let limit = 1000
-
     /// The same order gets the same id on each gateway.
     package let id: String
     /// Without a unit.

@@ -138,8 +138,7 @@ extension CatalogueRoutes {
     }
 
     private func set(_ retirement: Retirement?, of device: DeviceID) async throws(ControlError) {
-        try await control.retirements.set(device.bucketKey, to: retirement?.json)
-        await task.readRetirements()
+        try await task.setEntry(device.bucketKey, to: retirement?.json)
     }
 
     private static func document(of device: DeviceID, _ retirement: Retirement, notes: [String]? = nil)

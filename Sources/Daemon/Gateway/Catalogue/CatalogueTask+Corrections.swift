@@ -5,6 +5,7 @@ import Logging
 import Model
 import Rules
 import Settings
+import SharedState
 import TOMLConfiguration
 
 extension CatalogueTask {
@@ -52,19 +53,29 @@ extension CatalogueTask {
         return DialEdit(factor: 1, addend: edit(dial) - dial, unit: edit.unit ?? newest?.series.unit)
     }
 
-    private func store(_ correction: Correction, by author: String?) async throws(ControlError) {
+    /// Writes an entry of the bucket of retirements and corrections; `nil` deletes it. While the bucket is full, the
+    /// corrections that were undone first give way.
+    func setEntry(_ key: String, to text: String?) async throws(ControlError) {
         let bucket: BuiltInBucket = control.retirements
-        let others: [Correction] = context.catalogue.corrections.filter { $0.id != correction.id }
-        if others.count >= Correction.limit, !correction.isUndone {
-            guard let oldest: Correction = others.first(where: \.isUndone) else {
-                throw ControlError(
-                    .conflict, "there are \(Correction.limit) corrections already",
-                    hint: "undo some that are no longer needed")
+        var undone: ArraySlice<Correction> = context.catalogue.corrections.filter(\.isUndone)[...]
+        while true {
+            do {
+                try await bucket.set(key, to: text)
+                return await readRetirements()
+            } catch {
+                guard error.code == .bodyTooLarge, text?.utf8.count ?? 0 <= StateLimits.valueBytes else { throw error }
+                guard let oldest: Correction = undone.popFirst() else {
+                    throw ControlError(
+                        .conflict, "there is no space for more corrections and retirements",
+                        hint: "undo some that are no longer needed")
+                }
+                try await bucket.set(oldest.bucketKey, to: nil)
             }
-            try await bucket.set(oldest.bucketKey, to: nil)
         }
-        try await bucket.set(correction.bucketKey, to: correction.json)
-        await readRetirements()
+    }
+
+    private func store(_ correction: Correction, by author: String?) async throws(ControlError) {
+        try await setEntry(correction.bucketKey, to: correction.json)
         let change: String = (correction.isUndone ? "undone" : "made") + (author.map { " by \($0)" } ?? "")
         context.logger.notice(
             "correction \(correction.id) of \(correction.series) was \(change): \(correction.text(in: ZoneFiles.local))"
