@@ -37,7 +37,7 @@ package struct BackupManifest: Sendable {
     }
 
     /// `true` if the card has lost something since `earlier` was made, or is another one.
-    package func lacksData(of earlier: BackupManifest) -> Bool {
+    func lacksData(of earlier: BackupManifest) -> Bool {
         if earlier.node != nil, earlier.node != node { return true }
         return !Set(damage.map(\.file) + losses).isSubset(of: earlier.damage.map(\.file) + earlier.losses)
     }

@@ -28,17 +28,6 @@ package struct BackupWriter {
         self.conditions = conditions
     }
 
-    /// `nil` unless a file begins as a backup does.
-    package static func manifest(ofBackup path: String) -> BackupManifest? {
-        let descriptor = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK)
-        guard descriptor >= 0 else { return nil }
-        defer { close(descriptor) }
-        guard let archive = try? ArchiveReader(descriptor: descriptor, name: path),
-            (try? archive.next())?.path == BackupManifest.entry
-        else { return nil }
-        return BackupManifest((try? archive.readAll(limit: 1 << 20)).flatMap { JSONValue($0) } ?? .null)
-    }
-
     /// Saves what can be read. The result names the rest.
     ///
     /// - Parameters:

@@ -58,13 +58,18 @@ struct BackupCommand: ParsableCommand {
             printMessage("the backup has passwords and keys: keep it private")
             return try reportDamage(in: manifest)
         }
-        let earlier = BackupWriter.manifest(ofBackup: file)
+        let earlier = BackupContents(path: file)
         guard access(file, F_OK) != 0 || earlier != nil else {
             throw Failure(.usage, "\(file) exists and is not a backup, so it is not replaced")
         }
         let output = try PrivateFile(file)
         let manifest = try write(to: output.descriptor, name: file)
-        if let earlier, manifest.lacksData(of: earlier) { try keep(earlier) }
+        if let earlier {
+            guard let new = BackupContents(descriptor: output.descriptor, name: file) else {
+                throw Failure(.unhealthy, "the new backup cannot be read back, so \(file) is not replaced")
+            }
+            if new.lacksContents(of: earlier) { try keep(earlier.manifest) }
+        }
         let (size, isPrivate) = try output.finish()
         Progress.end()
         try SetupReport().say(
@@ -76,10 +81,11 @@ struct BackupCommand: ParsableCommand {
 
     /// Renames the backup that would be replaced.
     private func keep(_ earlier: BackupManifest) throws {
-        let time = earlier.time.iso8601.prefix(19).filter { $0 != ":" }
-        let kept = "\(file).\(earlier.damage.isEmpty ? "sound" : "earlier")-\(time)"
-        guard rename(file, kept) == 0 else { throw Failure(.unhealthy, SystemError("rename", file).description) }
-        printMessage("this card lacks data of the earlier backup, which is therefore kept as \(kept)")
+        let backups: KeptBackups = KeptBackups(of: file)
+        let kept: String = try backups.add(earlier)
+        printMessage("the new backup lacks data of the earlier one, which is therefore kept as \(kept)")
+        guard let deleted: String = try backups.deleteSurplus(after: kept) else { return }
+        printMessage("deleted \(deleted), as only \(KeptBackups.limit) earlier backups are kept")
     }
 
     private func reportDamage(in manifest: BackupManifest) throws {
