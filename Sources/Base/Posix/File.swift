@@ -73,6 +73,11 @@ package enum File {
         return lstat(path, &status) == 0 || ![ENOENT, ENOTDIR].contains(errno)
     }
 
+    /// `true` if the owner or the mode of a file, or of a folder above it, keeps this process from reading it.
+    package static func isForbidden(_ path: String) -> Bool {
+        faccessat(AT_FDCWD, path, R_OK, AT_EACCESS) != 0 && errno == EACCES
+    }
+
     /// The endings of the files that SQLite keeps beside a database.
     package static let journalSuffixes = ["-wal", "-journal", "-shm"]
 

@@ -103,11 +103,20 @@ extension DataDirectory {
                 .saveFailing, "",
                 "changes are not saved, and a restart would lose them; free space on the card, or replace it (\($0))")
         }
-        return [unsaved].compactMap(\.self)
+        return [forbiddenFiles ?? unsaved].compactMap(\.self)
             + current.conditions(.dataLost, limit: 8, others: { "\($0) more files are lost" }, each: \.condition)
             + repairs.conditions(.fileRepaired, others: { "\($0) more files were damaged" }) {
                 Condition(.fileRepaired, $0.key, $0.value.text)
             }
+    }
+
+    private var forbiddenFiles: Condition? {
+        let names: [String] = state.withLock { $0.forbidden }.sorted()
+        guard let first: String = names.first else { return nil }
+        let files: String = names.count == 1 ? first : "\(first) and \(names.count - 1) more files"
+        return Condition(
+            .saveFailing, "", "the gateway's user may not read \(files), so changes are not saved; \(ownerRemedy)",
+            remedy: ownerRemedy)
     }
 
     /// The wall clock may be wrong, so it counts only for the time before this run.

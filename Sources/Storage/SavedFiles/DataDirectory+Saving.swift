@@ -204,6 +204,7 @@ extension DataDirectory {
     }
 
     func write(_ contents: WholeFile.Contents, as name: String) throws(SystemError) {
+        guard !isForbidden(name) else { throw SystemError("open", "\(path)/\(name)", number: EACCES) }
         for damaged in state.withLock({ $0.files[name]?.damaged ?? [] }) {
             try File.setAside(damaged, limit: MirroredFile.keptOriginals)
             state.withLock { $0.files[name]?.damaged.removeAll { $0 == damaged } }

@@ -46,6 +46,9 @@ package final class DataDirectory: Sendable {
         var usesCopies: Bool
         /// A folder whose files a person may delete.
         var releasedFolder: String?
+        /// The files that permissions kept this run from reading. It never writes them, as they may have more than
+        /// memory has.
+        var forbidden: Set<String> = []
         var findings = Findings()
         var isCheckingPresence = false
         var worker = Worker.idle
@@ -108,6 +111,7 @@ package final class DataDirectory: Sendable {
 
     private func loadInventory() {
         let name = DataFile.inventory.pattern
+        checkPermissions(of: name)
         let file = MirroredFile(directory: path, name: name)
         // It cannot list itself, but one of its two files shows that the other should exist.
         let loaded = file.load(isExpected: isOnDisk(name), usesCopy: true) { Inventory(encoded: $0) != nil }
@@ -129,6 +133,7 @@ package final class DataDirectory: Sendable {
             ($0.files[name] != nil, $0.inventory.expected.contains(name), $0.usesCopies)
         }
         if !isKnown {
+            checkPermissions(of: name)
             let file = MirroredFile(directory: path, name: name)
             adopt(file.load(isExpected: isExpected, usesCopy: usesCopy, isValid: isValid), as: name)
         }
@@ -143,7 +148,7 @@ package final class DataDirectory: Sendable {
                 contents: loaded.contents.map { .bytes($0) } ?? .absent, damaged: loaded.damaged)
             return true
         }
-        guard isFirst, isGateway else { return }
+        guard isFirst, isGateway, !isForbidden(name) else { return }
         report(loaded.verdict, of: name)
         if loaded.isMirrored {
             expect(name)
@@ -158,9 +163,11 @@ package final class DataDirectory: Sendable {
             ($0.stores[name], $0.inventory.expected.contains(name), $0.usesCopies)
         }
         if let known { return known }
+        checkPermissions(of: name)
         var verdict = FileVerdict.sound
         let store = SavedStore(name, in: self, isExpected: isExpected, usesCopy: usesCopy, verdict: &verdict)
         state.withLock { $0.stores[name] = store }
+        guard !isForbidden(name) else { return store }
         report(verdict, of: name)
         if store.isMirrored {
             expect(name)
@@ -168,6 +175,24 @@ package final class DataDirectory: Sendable {
             markChanged(name)
         }
         return store
+    }
+
+    /// Call it before a file is first read. It blocks.
+    private func checkPermissions(of name: String) {
+        let endings: [String] = ["", DataFile.copySuffix].flatMap { [$0, $0 + "-wal"] }
+        guard isGateway, endings.contains(where: { File.isForbidden("\(path)/\(name)\($0)") }) else { return }
+        state.withLock { _ = $0.forbidden.insert(name) }
+        log(.error, name, "\(name) is \(FileFault.forbidden.rawValue), and stays as it is; \(ownerRemedy)")
+    }
+
+    func isForbidden(_ name: String) -> Bool { state.withLock { $0.forbidden.contains(name) } }
+
+    var ownerRemedy: String { Self.ownerRemedy(for: path) }
+
+    /// Says how to give the gateway's user the files of a folder back.
+    package static func ownerRemedy(for folder: String) -> String {
+        let user: String = getpwuid(geteuid()).map { String(cString: $0.pointee.pw_name) } ?? "\(geteuid())"
+        return "run sudo chown -R \(user) \(folder), and restart the gateway"
     }
 
     /// The paths of the files in a folder such as `site/versions/`, without their companions. It blocks.

@@ -1,5 +1,5 @@
-import Glibc
 package import Model
+import Posix
 
 /// A file, or a part of it, that a gateway has found missing or damaged and could not repair.
 package struct DataLoss: Hashable, Sendable {
@@ -25,7 +25,7 @@ enum FileFault: String {
     case forbidden = "not readable for the gateway's user"
 
     /// A wrong owner or mode is no fault of the card, so it has a text of its own.
-    func refined(at path: String) -> FileFault { access(path, R_OK) != 0 && errno == EACCES ? .forbidden : self }
+    func refined(at path: String) -> FileFault { File.isForbidden(path) ? .forbidden : self }
 
     func repairText(of name: String, isCopy: Bool) -> String {
         isCopy

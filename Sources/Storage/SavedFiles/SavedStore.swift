@@ -100,6 +100,9 @@ package final class SavedStore: Sendable {
             )
         }
         do throws(KeyValueError) {
+            guard directory?.isForbidden(name) != true else {
+                throw KeyValueError(.failed, "\(name) is \(FileFault.forbidden.rawValue)")
+            }
             let repairs = try files.withLock { files throws(KeyValueError) in
                 try files.save(earlier + new) {
                     var entries = state.withLock { $0.entries }

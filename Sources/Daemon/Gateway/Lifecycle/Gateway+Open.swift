@@ -1,3 +1,4 @@
+import Glibc
 import RingLog
 import SupervisionCore
 package import Devices
@@ -36,6 +37,7 @@ extension Gateway {
         let clock = SystemClock(trust: local.gateway.clock)
         let log = LimitedLog(logger: logger, clock: clock)
         let logger = log.logger
+        warnAboutOwner(of: local.gateway.dataDirectory, logger)
         let files = try DataDirectory(owning: local.gateway.dataDirectory, clock: clock) { level, file, text in
             log.line(Logger.Level(level), source: "file \(file)", burst: 5, text)
         }
@@ -65,6 +67,15 @@ extension Gateway {
             await files.close()
             throw error
         }
+    }
+
+    /// A start with `sudo covey run` leaves files that the service cannot read afterwards.
+    private static func warnAboutOwner(of folder: String, _ logger: Logger) {
+        var status = stat()
+        guard stat(folder, &status) == 0, ![0, geteuid()].contains(status.st_uid) else { return }
+        let owner: String = getpwuid(status.st_uid).map { String(cString: $0.pointee.pw_name) } ?? "\(status.st_uid)"
+        let remedy: String = "before that user runs the gateway again, run sudo chown -R \(owner) \(folder)"
+        logger.warning("\(folder) belongs to user \(owner), who cannot read the files that this run writes; \(remedy)")
     }
 }
 

@@ -215,8 +215,10 @@ struct Storage: Sendable {
             do {
                 return try FileDisk(path: path, size: size)
             } catch {
-                // The path is no regular file, or belongs to another user. It is renamed, and the gateway runs.
-                if [EISDIR, EACCES, EPERM, ELOOP, ENXIO].contains(error.number) {
+                // The ring of another user may be intact, so it stays.
+                if error.number == EACCES { throw .storage("\(error); \(DataDirectory.ownerRemedy(for: folder))") }
+                // The path is no regular file. It is renamed, and the gateway runs.
+                if [EISDIR, EPERM, ELOOP, ENXIO].contains(error.number) {
                     throw .unusable("it cannot be opened (\(String(cString: strerror(error.number))))")
                 }
                 guard error.number == ENOSPC, size / 2 >= leastBytes else { throw .storage(error.description) }
