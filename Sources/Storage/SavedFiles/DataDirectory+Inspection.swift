@@ -22,7 +22,7 @@ package struct Inspection: Sendable {
 extension DataDirectory {
     /// Reads and verifies the files that exist or should, except for the ring. It changes nothing, and blocks.
     package func inspect(where isWanted: (DataFile) -> Bool = { _ in true }) -> [Inspection] {
-        let (expected, usesCopy) = state.withLock { ($0.inventory.expected, $0.usesCopies) }
+        let expected = state.withLock { $0.inventory.expected }
         return expected.union(DataFile.folders.flatMap(names(in:))).sorted().compactMap { name in
             guard let kind = DataFile(path: name), kind != .ring, isWanted(kind) else { return nil }
             let isExpected = expected.contains(name)
@@ -30,12 +30,12 @@ extension DataDirectory {
             case .plain: return nil
             case .whole:
                 let file = MirroredFile(directory: path, name: name)
-                let loaded = file.load(isExpected: isExpected, usesCopy: usesCopy) { !$0.isEmpty }
+                let loaded = file.load(isExpected: isExpected, usesCopy: usesCopy(of: name)) { !$0.isEmpty }
                 let source = loaded.contents.map(Inspection.Source.bytes) ?? .none
                 return Inspection(name: name, kind: kind, verdict: loaded.verdict, source: source)
             case .store:
                 var store = MirroredStore(directory: path, name: name)
-                let loaded = store.load(isExpected: isExpected, usesCopy: usesCopy, isOwner: false)
+                let loaded = store.load(isExpected: isExpected, usesCopy: usesCopy(of: name), isOwner: false)
                 let source = loaded.source.map(Inspection.Source.database) ?? .none
                 return Inspection(name: name, kind: kind, verdict: loaded.verdict, source: source)
             case .large: return inspectLargeStore(name, kind, isExpected: isExpected)

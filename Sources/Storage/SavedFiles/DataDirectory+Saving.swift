@@ -243,7 +243,8 @@ extension DataDirectory {
                 let original = DataFile.original(of: name)
                 let endings = ([""] + File.journalSuffixes).map { DataFile.copySuffix + $0 }
                 let isCopy = DataFile(path: original) != nil && endings.contains { name == original + $0 }
-                if isCopy || name == DataFile.inventory.pattern { try File.remove("\(path)/\(name)") }
+                let isOutdated: Bool = isCopy && (original == DataFile.inventory.pattern || !usesCopy(of: original))
+                if isOutdated || name == DataFile.inventory.pattern { try File.remove("\(path)/\(name)") }
             }
             try File.sync("\(path)/\(folder)")
         }

@@ -129,13 +129,11 @@ package final class DataDirectory: Sendable {
     /// - Parameter isValid: `false` for contents that the caller cannot use. It is the only check of a file that an
     ///   earlier release has written.
     package func read(_ name: String, isValid: ([UInt8]) -> Bool) -> [UInt8]? {
-        let (isKnown, isExpected, usesCopy) = state.withLock {
-            ($0.files[name] != nil, $0.inventory.expected.contains(name), $0.usesCopies)
-        }
+        let (isKnown, isExpected) = state.withLock { ($0.files[name] != nil, $0.inventory.expected.contains(name)) }
         if !isKnown {
             checkPermissions(of: name)
             let file = MirroredFile(directory: path, name: name)
-            adopt(file.load(isExpected: isExpected, usesCopy: usesCopy, isValid: isValid), as: name)
+            adopt(file.load(isExpected: isExpected, usesCopy: usesCopy(of: name), isValid: isValid), as: name)
         }
         guard case .bytes(let bytes) = state.withLock({ $0.files[name]?.contents }) else { return nil }
         return bytes
@@ -159,13 +157,11 @@ package final class DataDirectory: Sendable {
 
     /// The store of this name. The first call blocks, and reports any damage. Calls for one name must not overlap.
     package func store(_ name: String) -> SavedStore {
-        let (known, isExpected, usesCopy) = state.withLock {
-            ($0.stores[name], $0.inventory.expected.contains(name), $0.usesCopies)
-        }
+        let (known, isExpected) = state.withLock { ($0.stores[name], $0.inventory.expected.contains(name)) }
         if let known { return known }
         checkPermissions(of: name)
         var verdict = FileVerdict.sound
-        let store = SavedStore(name, in: self, isExpected: isExpected, usesCopy: usesCopy, verdict: &verdict)
+        let store = SavedStore(name, in: self, isExpected: isExpected, usesCopy: usesCopy(of: name), verdict: &verdict)
         state.withLock { $0.stores[name] = store }
         guard !isForbidden(name) else { return store }
         report(verdict, of: name)
@@ -175,6 +171,17 @@ package final class DataDirectory: Sendable {
             markChanged(name)
         }
         return store
+    }
+
+    /// An earlier release leaves the copies outdated, but such a copy is still better than an unusable original. It
+    /// blocks.
+    func usesCopy(of name: String) -> Bool {
+        if state.withLock({ $0.usesCopies }) { return true }
+        let original: String = "\(path)/\(name)"
+        // That release may have removed the original on purpose.
+        guard File.exists(original) else { return false }
+        guard let bytes = try? File.read(original, limit: 512), bytes.contains(where: { $0 != 0 }) else { return true }
+        return DataFile(path: name)?.form == .store && MirroredStore.isDamaged(original)
     }
 
     /// Call it before a file is first read. It blocks.

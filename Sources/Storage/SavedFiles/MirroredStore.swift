@@ -95,7 +95,8 @@ struct MirroredStore {
             loaded.verdict = verdict(on: inCopy, isCopy: true, isExpected: isExpected)
         case (_, .intact(let entries, let version)):
             loaded = use(entries, version, from: copy.path)
-            loaded.verdict = verdict(on: inOriginal, isCopy: false, isExpected: isExpected)
+            loaded.verdict = verdict(
+                on: inOriginal, isCopy: false, isExpected: isExpected || File.exists(original.path))
         case (.missing, .missing):
             if isExpected { loaded.verdict = .lost(name, as: File.exists(original.path) ? .damaged : .missing) }
         default:
@@ -141,6 +142,10 @@ struct MirroredStore {
         guard isDamaged || image.loss != nil else { return intact(entries) }
         entries[Version.key] = nil
         return .damaged(readable: entries)
+    }
+
+    static func isDamaged(_ path: String) -> Bool {
+        if case .damaged = examine(path, isOwner: false) { true } else { false }
     }
 
     private static func intact(_ all: EntryTable) -> Found {
