@@ -9,7 +9,9 @@ package import Model
 /// their client disconnects. If a call takes longer than ``ControlLimits/answerTime``, the client gets a 503.
 package protocol ControlBackend: Sendable {
     /// One object: `gateway`, `node`, `version`, `health`, `ledger`, `tree`, `ring`, `uploads`, `peers` and more.
-    func status() async throws -> [UInt8]
+    ///
+    /// - Parameter isForOwner: `true` for a client of the Unix socket, who may see secrets.
+    func status(isForOwner: Bool) async throws -> [UInt8]
     /// An array, one object per device.
     func devices() async throws -> [UInt8]
     /// An array, one object per upload.

@@ -11,6 +11,8 @@ package struct ResourceRequest: Sendable {
     package let body: [UInt8]
     /// The name of the phone whose token it has.
     package internal(set) var author: String?
+    /// `true` for a client of the Unix socket, who may see secrets.
+    package internal(set) var isFromOwner: Bool = false
     private let fields: HTTPHeaders
 
     /// `nil` for other targets.

@@ -32,6 +32,7 @@ struct Responder: HTTPResponder {
         do {
             if var resource = try ResourceRequest(request, body: body, limits: limits) {
                 resource.author = access.holder(of: request.bearerToken)
+                resource.isFromOwner = role(request.bearerToken) == .owner
                 return try await answer(resource, request)
             }
             switch request.method {
@@ -66,7 +67,9 @@ struct Responder: HTTPResponder {
         case .metrics:
             let text = try await ask { try await backend.metrics() }
             return try await send(.ok, "text/plain; version=0.0.4; charset=utf-8", text, for: request)
-        case .status: return try await send(.ok, Self.json, ask { try await backend.status() }, for: request)
+        case .status:
+            let isOwner: Bool = role(request.bearerToken) == .owner
+            return try await send(.ok, Self.json, ask { try await backend.status(isForOwner: isOwner) }, for: request)
         case .devices: return try await send(.ok, Self.json, ask { try await backend.devices() }, for: request)
         case .uploads: return try await send(.ok, Self.json, ask { try await backend.uploads() }, for: request)
         case .peers: return try await send(.ok, Self.json, ask { try await backend.peers() }, for: request)

@@ -1,5 +1,9 @@
 /// Decodes text files as editors save them: UTF-8, with or without a byte order mark, or UTF-16 with one.
 package enum SavedText {
+    /// Stands in messages for the path of a password or token file that does not exist. That path may be the secret
+    /// itself, pasted in place of the file's name.
+    package static let missingSecret: String = "a password or token file that covey check names"
+
     /// `nil` if the bytes are in neither encoding, for example in an old Windows code page.
     package static func decode(_ bytes: [UInt8]) -> String? {
         switch (bytes.first, bytes.dropFirst().first) {

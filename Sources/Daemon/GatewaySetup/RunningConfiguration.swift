@@ -5,20 +5,40 @@ import Devices
 import Drivers
 package import MQTTLink
 package import Model
+package import Settings
 package import TOMLConfiguration
 
 /// The configuration in effect, and the result of the last reload. A reload is one step, which returns the actions to
 /// take.
 package struct RunningConfiguration: Sendable {
+    /// The reason why a new configuration is not used.
+    package struct Refusal: Sendable {
+        /// Anybody may read it.
+        package let reason: String
+        /// The errors of the file, one line each. They quote its values, which may be misplaced secrets.
+        package var errors: [String] = []
+        /// What to do; `nil` if `covey check` says that.
+        package var remedy: String?
+
+        package init(_ reason: String, remedy: String? = nil) {
+            self.reason = reason
+            self.remedy = remedy
+        }
+
+        package init(_ faults: ConfigurationFaults) {
+            let count: String = faults.faults.count == 1 ? "an error" : "\(faults.faults.count) errors, the first"
+            reason = "\(faults.path) has \(count) in line \(faults.faults.first?.line ?? 1); run sudo covey check"
+            errors = faults.lines
+        }
+    }
+
     /// The configuration at the start. Its settings stay in effect where a change needs a restart.
     package let started: GatewayConfiguration
     package private(set) var current: GatewayConfiguration
     /// Wall time at which ``current`` was applied.
     package private(set) var since: UnixTime
-    /// Faults of the file at the last reload, one line each; empty if it was applied.
-    package private(set) var faults: [String] = []
-    /// What to do about the faults; `nil` if `covey check` says that.
-    package private(set) var remedy: String?
+    /// `nil` if the last reload was applied.
+    package var refusal: Refusal?
     /// Changed settings in the file that need a restart.
     package private(set) var waiting: [String] = []
     /// Increases with each reload.
@@ -36,19 +56,13 @@ package struct RunningConfiguration: Sendable {
     package mutating func reload(_ new: GatewayConfiguration, at moment: UnixTime) -> ReloadSteps {
         let change = ConfigurationChange(started: started, new: new)
         let steps = ReloadSteps(from: current, to: change.applied)
-        (current, since, faults, waiting) = (change.applied, moment, [], change.waiting)
+        (current, since, refusal, waiting) = (change.applied, moment, nil, change.waiting)
         edition += 1
         return steps
     }
 
     /// Records a further change that needs a restart, until the next reload.
     package mutating func postpone(_ change: String) { waiting.append(change) }
-
-    /// Records the faults of an invalid file. The configuration in effect does not change.
-    package mutating func refuse(_ faults: [String], remedy: String? = nil) {
-        self.faults = faults
-        self.remedy = remedy
-    }
 }
 
 /// The actions of a reload, in this order: new devices, so that messages find them; then brokers and uploads; and last

@@ -93,6 +93,9 @@ extension BrokerSettings {
             ("password_file", passwordFile), ("ca_file", tls?.caFile), ("cert_file", tls?.certFile),
             ("key_file", tls?.keyFile),
         ]
+        if let passwordFile, access(passwordFile, F_OK) != 0 {
+            try demand(errno != ENOENT, "cannot read \(SavedText.missingSecret): no such file")
+        }
         for case (let key, let path?) in files {
             try demand(
                 access(path, R_OK) == 0,

@@ -1,4 +1,5 @@
 import FoundationEssentials
+import Glibc
 package import Model
 import TLS
 package import Uploads
@@ -141,7 +142,7 @@ extension HTTPSinkConfiguration {
 
     func login() throws(HTTPSinkError) -> (username: String, password: String)? {
         guard let username, let passwordFile else { return nil }
-        return (username, String(try Self.text(passwordFile).prefix { !$0.isNewline }))
+        return (username, String(try Self.secret(passwordFile).prefix { !$0.isNewline }))
     }
 
     /// The value of the header `Authorization`; `nil` if none is configured, or if libcurl computes it.
@@ -150,11 +151,18 @@ extension HTTPSinkConfiguration {
             return usesDigest ? nil : "Basic " + Data("\(username):\(password)".utf8).base64EncodedString()
         }
         guard let tokenFile else { return nil }
-        let token = try Self.text(tokenFile).split(whereSeparator: \.isWhitespace).first
+        let token = try Self.secret(tokenFile).split(whereSeparator: \.isWhitespace).first
         guard let token, token.utf8.allSatisfy({ $0 > 0x20 && $0 < 0x7F }) else {
             throw HTTPSinkError("\(tokenFile) contains no token")
         }
         return "\(format.tokenScheme) \(token)"
+    }
+
+    private static func secret(_ path: String) throws(HTTPSinkError) -> String {
+        guard access(path, F_OK) == 0 || errno != ENOENT else {
+            throw HTTPSinkError("cannot read \(SavedText.missingSecret): no such file")
+        }
+        return try text(path)
     }
 
     static func text(_ path: String) throws(HTTPSinkError) -> String {

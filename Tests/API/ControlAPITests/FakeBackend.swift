@@ -23,7 +23,7 @@ final class FakeBackend: ControlBackend {
         report = health
     }
 
-    func status() async throws -> [UInt8] { try await onStatus() }
+    func status(isForOwner: Bool) async throws -> [UInt8] { try await onStatus() }
     func devices() async throws -> [UInt8] { Array(#"[{"id":"soil-3"}]"#.utf8) }
     func uploads() async throws -> [UInt8] { Array(#"[{"name":"cloud"}]"#.utf8) }
     func peers() async throws -> [UInt8] { Array("[]".utf8) }

@@ -26,7 +26,7 @@ struct FakeDaemon: ControlBackend {
     /// An error with which a query ends after its readings.
     var failure: ControlError?
 
-    func status() async throws -> [UInt8] { Array(statusText.utf8) }
+    func status(isForOwner: Bool) async throws -> [UInt8] { Array(statusText.utf8) }
     func devices() async throws -> [UInt8] { Array(devicesText.utf8) }
     func uploads() async throws -> [UInt8] { Array(uploadsText.utf8) }
     func peers() async throws -> [UInt8] { Array(peersText.utf8) }

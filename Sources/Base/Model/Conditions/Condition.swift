@@ -17,7 +17,9 @@ package struct Condition: Hashable, Sendable {
     /// The name of the broker, device, upload or gateway that it concerns; empty for the gateway as a whole.
     package let subject: String
     /// What has happened, as one line.
-    package let text: String
+    package var text: String
+    /// Replaces ``text`` on the Unix socket only, as it may quote a secret. Peers and notifiers never get it.
+    package var ownerText: String?
     /// What to do, as one line.
     package var remedy: String
     /// When it began; `nil` until that is known.

@@ -3,7 +3,6 @@ import ControlAPI
 import Decoders
 import Devices
 import Model
-import Posix
 
 /// `http`: each request is one message, which is answered once its readings are durable.
 struct HTTPDriver: LocalDriver {
@@ -11,7 +10,7 @@ struct HTTPDriver: LocalDriver {
 
     func run(_ port: any LocalPort) async throws {
         let token = try settings.tokenFile.map { path in
-            guard let line = SavedText.firstLine(try File.read(path, limit: 4096)), !line.isEmpty else {
+            guard let line = SavedText.firstLine(try secretFile(path)), !line.isEmpty else {
                 throw DriverFailure("\(path) contains no token")
             }
             return line

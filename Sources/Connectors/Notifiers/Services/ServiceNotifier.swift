@@ -139,7 +139,7 @@ struct ServiceNotifier: NotifierConnector {
     private func resolve() throws(Fault) -> (NotificationService.Account, HTTPSinkConfiguration) {
         func secret(_ path: String) throws(Fault) -> String {
             let line: String
-            do { line = SavedText.firstLine(try File.read(path, limit: 8192)) ?? "" } catch {
+            do { line = SavedText.firstLine(try secretFile(path, limit: 8192)) ?? "" } catch {
                 throw Fault(message: error.description)
             }
             let words = line.split(whereSeparator: \.isWhitespace)

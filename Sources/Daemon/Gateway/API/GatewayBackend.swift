@@ -19,7 +19,9 @@ struct GatewayBackend: ControlBackend {
 
     var context: GatewayContext { source.context }
 
-    func status() async throws -> [UInt8] { await source.snapshot().document().json }
+    func status(isForOwner: Bool) async throws -> [UInt8] {
+        await source.snapshot().document(isForOwner: isForOwner).json
+    }
 
     func uploads() async throws -> [UInt8] { await source.snapshot().uploadDocuments.json }
 

@@ -1,6 +1,7 @@
 import APIDocuments
 import Environment
 package import GatewayCore
+import GatewaySetup
 import GatewayStatus
 import KeyValue
 import Logging
@@ -16,7 +17,7 @@ extension Gateway {
     package func report(damagedConfiguration path: String, copy: String) {
         let fault = "\(path) is damaged, as by a power cut"
         let remedy = "run sudo cp \(copy) \(path) && sudo systemctl reload covey"
-        context.live.refuse(["\(fault); its last valid copy is \(copy)"], remedy: remedy)
+        context.live.refuse(RunningConfiguration.Refusal("\(fault); its last valid copy is \(copy)", remedy: remedy))
         files.report(
             .lost("\(fault), and the gateway uses its last valid copy; \(remedy)"), of: Self.configurationFile)
     }

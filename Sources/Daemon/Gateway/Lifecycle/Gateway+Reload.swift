@@ -33,7 +33,7 @@ extension Gateway {
                 ofReloadFrom: context.configuration, to: resolution.configuration)
             {
                 context.logger.error("the new configuration is not used: \(refusal)")
-                context.live.refuse([refusal])
+                context.live.refuse(RunningConfiguration.Refusal(refusal))
                 break
             }
             let known = Set(context.configuration.notes.map(\.message))
@@ -58,7 +58,7 @@ extension Gateway {
         for line in faults.lines { context.logger.error("\(line)") }
         let count = faults.faults.count == 1 ? "1 error" : "\(faults.faults.count) errors"
         context.logger.error("the new configuration has \(count) and is not used; the previous one stays in effect")
-        context.live.refuse(faults.lines)
+        context.live.refuse(RunningConfiguration.Refusal(faults))
     }
 
     /// The notes about `covey.toml` that the site file has not made obsolete.

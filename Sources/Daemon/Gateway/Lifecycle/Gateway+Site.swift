@@ -77,7 +77,7 @@ extension Gateway {
     private func adoptKeepingFaults(_ configuration: GatewayConfiguration, as cause: String) async {
         let before = context.live.snapshot
         await adopt(configuration).log(as: cause, to: context.logger)
-        context.live.refuse(before.faults, remedy: before.remedy)
+        if let refusal = before.refusal { context.live.refuse(refusal) }
     }
 
     /// The old holder may be dead, and a connection to it would only end by its keep-alive.

@@ -30,9 +30,7 @@ final class LiveConfiguration: Sendable {
     func postpone(_ change: String) { state.withLock { $0.postpone(change) } }
 
     /// The new configuration cannot be used. The present one stays in force.
-    func refuse(_ faults: [String], remedy: String? = nil) {
-        state.withLock { $0.refuse(faults, remedy: remedy) }
-    }
+    func refuse(_ refusal: RunningConfiguration.Refusal) { state.withLock { $0.refusal = refusal } }
 
     // MARK: Adjustments from the page
 

@@ -34,7 +34,13 @@ extension SiteService {
                     $0.code = code.description
                     $0.validity = Int(InvitationBook.validity.components.seconds)
                 })
-        default: return .json(await document)
+        default:
+            var site: SiteDocument = await document
+            // The text of an error may quote a misplaced secret.
+            for place in site.gateways.indices where !request.isFromOwner && site.gateways[place].fault != nil {
+                site.gateways[place].fault = "it cannot use a site file; sudo covey site says why"
+            }
+            return .json(site)
         }
     }
 

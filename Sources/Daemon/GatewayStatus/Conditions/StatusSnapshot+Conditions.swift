@@ -90,13 +90,12 @@ extension StatusSnapshot {
     }
 
     private var configurationConditions: [Condition] {
-        if let first = configuration.faults.first {
-            let more = configuration.faults.count > 1 ? " (and \(configuration.faults.count - 1) more errors)" : ""
-            return [
-                Condition(
-                    .configurationRefused, "", "the new configuration is not used: \(first)\(more)",
-                    remedy: configuration.remedy)
-            ]
+        if let refusal = configuration.refusal {
+            let lead: String = "the new configuration is not used: "
+            var condition = Condition(.configurationRefused, "", lead + refusal.reason, remedy: refusal.remedy)
+            let more: String = refusal.errors.count > 1 ? " (and \(refusal.errors.count - 1) more errors)" : ""
+            condition.ownerText = refusal.errors.first.map { lead + $0 + more }
+            return [condition]
         }
         guard !configuration.waiting.isEmpty else { return [] }
         let sections = configuration.waiting.joined(separator: ", ")

@@ -1,4 +1,6 @@
 package import APIDocuments
+import GatewaySetup
+import Model
 import Devices
 import Environment
 import GatewaySetup
@@ -11,19 +13,28 @@ extension StatusSnapshot {
     /// Stale devices that are named. Further ones are counted.
     private static let devicesNamed = 5
 
-    /// - Parameter isBrief: `true` leaves out what grows with the devices: the tree and the ledger's streams.
-    package func document(isBrief: Bool = false) -> StatusDocument {
+    /// - Parameters:
+    ///   - isBrief: `true` leaves out what grows with the devices: the tree and the ledger's streams.
+    ///   - isForOwner: `true` includes the texts of configuration errors.
+    package func document(isBrief: Bool = false, isForOwner: Bool = false) -> StatusDocument {
         var status = StatusDocument()
         status.gateway = gateway
         status.node = node.description
         status.version = version
-        (status.health, status.reasons) = verdict
-        status.conditions = conditions
+        status.health = verdict.health
+        status.conditions = conditions.map { condition in
+            var shown: Condition = condition
+            if isForOwner, let text: String = condition.ownerText { shown.text = text }
+            return shown
+        }
+        status.reasons = status.conditions.filter { $0.severity > .warning }.map(\.text)
         status.uptime = Int(uptime.components.seconds)
         status.crashes = process.crashes
         status.powerCuts = process.powerCuts
         status.configuration.since = configuration.since
-        status.configuration.faults = configuration.faults
+        if let refusal = configuration.refusal {
+            status.configuration.faults = isForOwner && !refusal.errors.isEmpty ? refusal.errors : [refusal.reason]
+        }
         status.configuration.waiting = configuration.waiting
         status.configuration.advice = configuration.current.advice
         status.ledger = ledgerDocument(isBrief: isBrief)

@@ -97,11 +97,13 @@ final class SiteFiles: Sendable {
     var conditions: [Condition] {
         let machine = machine
         let refusal = machine.status.fault.map { fault in
-            guard machine.status.applied != machine.versions.first?.key else {
-                return Condition(.siteFileRefused, "", "the site file overrules a part of covey.toml: \(fault)")
-            }
             let kept = machine.status.applied.map { "version \($0) stays in use" } ?? "none is in use"
-            return Condition(.siteFileRefused, "", "the newest site file is not used, and \(kept): \(fault)")
+            let lead: String =
+                machine.status.applied == machine.versions.first?.key
+                ? "the site file overrules a part of covey.toml" : "the newest site file is not used, and \(kept)"
+            var condition = Condition(.siteFileRefused, "", "\(lead); sudo covey site says why")
+            condition.ownerText = "\(lead): \(fault)"
+            return condition
         }
         let withdrawal = trial.withdrawal.map {
             Condition(.siteFileWithdrawn, "\($0.key)", "site file \($0.key) is rolled back: \($0.reason)")
