@@ -32,7 +32,7 @@ package struct GatewayConfiguration: Hashable, Sendable {
     /// The folder of `covey.toml`.
     @Incidental package var folder = "/"
     /// `covey.toml` as it was read.
-    @Incidental var file: SettingsFile? = nil
+    @Incidental package internal(set) var file: SettingsFile? = nil
     /// The elements that come from the site file.
     package var siteElements: Set<ElementName> = []
     /// The text of each notifier of `covey.toml`. Gateways share the work of those that are equal.

@@ -47,9 +47,12 @@ struct OutputsCommand: ParsableCommand {
 
     /// Lines need their safe levels also while the file has a mistake.
     private func load() -> GatewayConfiguration? {
-        let last = LastConfiguration(path: file.path)
-        return last.recovered()?.configuration ?? (try? GatewayConfiguration.load(path: file.path, files: .none).get())
-            ?? last.recovered(always: true)?.configuration
+        let loader = ConfigurationLoader(path: file.path)
+        switch loader.load(files: .none) {
+        case .valid(let configuration): return configuration
+        case .damaged(_, let copy): return copy.configuration
+        case .invalid: return loader.copy?.configuration
+        }
     }
 }
 

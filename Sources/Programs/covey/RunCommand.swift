@@ -22,7 +22,7 @@ struct RunCommand: AsyncParsableCommand {
         let start: StartConfiguration
         do { start = try StartConfiguration(path: file.path) } catch {
             for line in error.lines { printMessage(printable(line)) }
-            if LastConfiguration(path: file.path).hasZeros { printMessage(LastConfiguration.advice) }
+            if ConfigurationLoader(path: file.path).hasZeros { printMessage(ConfigurationLoader.advice) }
             throw ExitCode(Failure.Code.unhealthy.rawValue)
         }
         let configuration = start.configuration
@@ -36,9 +36,12 @@ struct RunCommand: AsyncParsableCommand {
         do {
             let gateway = try await Gateway.open(configuration, logger: logger, threshold: threshold)
             for note in gateway.notes { logger.warning("\(note.text(path: file.path))") }
+            let loader = ConfigurationLoader(path: file.path, dataDirectory: configuration.gateway.dataDirectory)
             switch start.origin {
-            case .file: await keepCopies(gateway, logger)
-            case .copyOfDamagedFile(let copy): gateway.report(damagedConfiguration: file.path, copy: copy)
+            case .file:
+                await gateway.keepCopies(of: configuration)
+                do { try loader.recordDataDirectory() } catch { logger.warning("cannot record data_dir: \(error)") }
+            case .copyOfDamagedFile(let damage, let copy): gateway.report(damage, of: file.path, copy: copy)
             case .copyOfRefusedFile(let faults): gateway.refuse(faults)
             }
             let cleanup = Task {
@@ -46,7 +49,7 @@ struct RunCommand: AsyncParsableCommand {
                 ProcessMemory.dropCodePages()
             }
             defer { cleanup.cancel() }
-            try await serve(gateway, logger)
+            try await serve(gateway, loader)
         } catch {
             logger.critical("\(error)")
             throw ExitCode(Failure.Code.unhealthy.rawValue)
@@ -54,7 +57,7 @@ struct RunCommand: AsyncParsableCommand {
     }
 
     /// Runs the gateway until SIGTERM or Ctrl-C. SIGHUP reloads the configuration; reloads never overlap.
-    private func serve(_ gateway: Gateway, _ logger: Logger) async throws {
+    private func serve(_ gateway: Gateway, _ loader: ConfigurationLoader) async throws {
         let signals = try ProcessSignals.arrivals([SIGHUP, SIGINT, SIGTERM])
         let (reloads, reload) = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
         let running = Task { try await gateway.run() }
@@ -63,28 +66,15 @@ struct RunCommand: AsyncParsableCommand {
                 if number == SIGHUP {
                     reload.yield()
                 } else {
-                    await gateway.prepareStop { GatewayConfiguration.load(path: file.path) }
+                    await gateway.prepareStop(loader)
                     running.cancel()
                 }
             }
         }
         let reloading = Task {
-            for await _ in reloads {
-                await gateway.reload { GatewayConfiguration.load(path: file.path) }
-                await keepCopies(gateway, logger)
-            }
+            for await _ in reloads { await gateway.reload(from: loader) }
         }
         defer { for task in [listening, reloading] { task.cancel() } }
         try await running.value
-    }
-
-    /// Keeps a copy of the present configuration in the data directory, and one at other gateways of the cluster.
-    private func keepCopies(_ gateway: Gateway, _ logger: Logger) async {
-        guard case .success = GatewayConfiguration.load(path: file.path, files: .note) else { return }
-        do {
-            await gateway.use(configuration: try File.read(file.path, limit: LastConfiguration.limit))
-        } catch {
-            logger.warning("cannot store a copy of the configuration: \(error)")
-        }
     }
 }

@@ -11,7 +11,7 @@ import TOMLConfiguration
 struct StartConfiguration {
     enum Origin {
         case file
-        case copyOfDamagedFile(String)
+        case copyOfDamagedFile(ConfigurationLoader.Damage, ConfigurationLoader.Copy)
         case copyOfRefusedFile(ConfigurationFaults)
     }
 
@@ -22,24 +22,22 @@ struct StartConfiguration {
         // systemd keeps this folder between two attempts.
         let refusalMark: String? = getenv("RUNTIME_DIRECTORY").map { String(cString: $0) + "/start-refused" }
         let wasRefused: Bool = refusalMark.map { unlink($0) == 0 } ?? false
-        let last = LastConfiguration(path: path)
-        if let recovered = last.recovered() {
-            configuration = recovered.configuration
-            origin = .copyOfDamagedFile(recovered.copy)
-            return
-        }
+        let loader = ConfigurationLoader(path: path)
         // A missing certificate only stops its own link, so missing files are notes here. `covey check` reports them as
         // faults.
-        switch GatewayConfiguration.load(path: path, files: .note) {
-        case .success(let loaded):
+        switch loader.load(files: .note) {
+        case .valid(let loaded):
             configuration = loaded
             origin = .file
-        case .failure(let faults):
-            guard wasRefused, let recovered = last.recovered(always: true) else {
+        case .damaged(let damage, let copy):
+            configuration = copy.configuration
+            origin = .copyOfDamagedFile(damage, copy)
+        case .invalid(let faults):
+            guard wasRefused, let copy = loader.copy else {
                 if let refusalMark { try? File.replace(refusalMark, with: []) }
                 throw faults
             }
-            configuration = recovered.configuration
+            configuration = copy.configuration
             origin = .copyOfRefusedFile(faults)
         }
     }

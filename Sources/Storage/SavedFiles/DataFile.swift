@@ -146,7 +146,11 @@ package struct DataFile: Hashable, Sendable {
             $0.backup = .shared
             $0.remedy = "retained announcements are read again automatically; restart other devices and bridges"
         },
-        crashes, lastConfiguration, inventory,
+        crashes, lastConfiguration,
+        DataFile("data-dir-*", .plain, "the path of a `data_dir` elsewhere; only in the service's own folder") {
+            $0.worth = .replaceable
+        },
+        inventory,
         DataFile("index/*", .plain, "the index of the ring") { $0.worth = .replaceable },
         lock, restoreMarker,
         DataFile("ring.in-memory", .plain, "the marker of a ring that was created on an overlay file system") {

@@ -1,7 +1,7 @@
 import Logging
 import Rules
-package import Settings
-package import TOMLConfiguration
+import Settings
+import TOMLConfiguration
 
 // What must happen to running equipment before a new configuration takes effect.
 
@@ -19,13 +19,11 @@ extension Gateway {
     }
 
     /// Call it before a stop. After an edit and a restart, the gateway could no longer switch a relay that was removed.
-    ///
-    /// - Parameter load: Returns `covey.toml` as it is now.
-    package func prepareStop(_ load: () -> Result<GatewayConfiguration, ConfigurationFaults>) async {
+    package func prepareStop(_ loader: ConfigurationLoader) async {
         let current = context.configuration
         let ofSite = current.relayElements.filter { current.siteElements.contains(ElementName("device", $0.id)) }
         guard current.relayElements.contains(where: { !$0.isOutput && !ofSite.contains($0) }),
-            case .success(var next) = load()
+            case .valid(var next) = loader.load(files: .fault)
         else { return }
         next.devices += ofSite
         await releaseRelays(missingIn: next)

@@ -8,49 +8,46 @@ import Supervision
 import GatewaySetup
 import Logging
 package import Settings
-package import TOMLConfiguration
+import TOMLConfiguration
 
 /// Applies a changed configuration while the gateway runs. Unchanged parts keep their connections, GPIO lines and
 /// counts.
 extension Gateway {
-    /// Applies the configuration that `load` returns. If it has faults, nothing changes: they are logged, and
-    /// `covey status` shows them until a reload succeeds. Call it again only after it has returned.
-    package func reload(_ load: @Sendable () -> Result<GatewayConfiguration, ConfigurationFaults>) async {
+    /// Applies the file that `loader` reads. If that has faults or is damaged, nothing changes: the reason is logged,
+    /// and `covey status` shows it until a reload succeeds. Call it again only after it has returned.
+    package func reload(from loader: ConfigurationLoader) async {
         await reloadLock.enter()
         defer { reloadLock.leave() }
         manager.reloading()
-        let loaded = load()
-        let resolved: Result<SiteStore.Resolution, ConfigurationFaults> =
-            switch loaded {
-            case .success(let local): await site.files.resolve(local)
-            case .failure(let faults): .failure(faults)
-            }
-        switch (loaded, resolved) {
-        case (.failure(let faults), _), (_, .failure(let faults)):
-            refuse(faults)
-        case (.success(let local), .success(let resolution)):
-            if let refusal = site.upgradeCheck.refusal(
-                ofReloadFrom: context.configuration, to: resolution.configuration)
-            {
-                context.logger.error("the new configuration is not used: \(refusal)")
-                context.live.refuse(RunningConfiguration.Refusal(refusal))
-                break
-            }
-            let known = Set(context.configuration.notes.map(\.message))
-            var report = await adopt(resolution.configuration)
-            site.files.adopt(resolution, local: local)
-            await cluster?.renewKeys(&report)
-            await devices.acceptProbeOrders()
-            for note in resolution.configuration.notes where !known.contains(note.message) {
-                context.logger.warning("\(note.message)")
-            }
-            report.log(as: "reload", to: context.logger)
-            for section in context.live.snapshot.waiting {
-                context.logger.warning("reload: \(section) takes effect with the next start")
-            }
-            context.logger.notice("reload: done")
+        switch loader.load(files: .fault) {
+        case .valid(let local): await reload(local)
+        case .invalid(let faults): refuse(faults)
+        case .damaged(let damage, let copy): report(damage, of: loader.path, copy: copy)
         }
         manager.ready(status: "gateway \(context.name) runs")
+    }
+
+    private func reload(_ local: GatewayConfiguration) async {
+        let resolution: SiteStore.Resolution
+        do { resolution = try await site.files.resolve(local).get() } catch { return refuse(error) }
+        if let refusal = site.upgradeCheck.refusal(ofReloadFrom: context.configuration, to: resolution.configuration) {
+            context.logger.error("the new configuration is not used: \(refusal)")
+            return context.live.refuse(RunningConfiguration.Refusal(refusal))
+        }
+        let known = Set(context.configuration.notes.map(\.message))
+        var report = await adopt(resolution.configuration)
+        site.files.adopt(resolution, local: local)
+        await cluster?.renewKeys(&report)
+        await devices.acceptProbeOrders()
+        for note in resolution.configuration.notes where !known.contains(note.message) {
+            context.logger.warning("\(note.message)")
+        }
+        report.log(as: "reload", to: context.logger)
+        for section in context.live.snapshot.waiting {
+            context.logger.warning("reload: \(section) takes effect with the next start")
+        }
+        context.logger.notice("reload: done")
+        await keepCopies(of: local)
     }
 
     /// Reports that the file has faults, so that an earlier configuration is in effect.

@@ -30,20 +30,13 @@ struct BackupCommand: ParsableCommand {
     var config = ServiceCommand.configuration
 
     func run() throws {
-        let recovered = LastConfiguration(path: config).recovered()
-        if let recovered {
-            printMessage("\(config) is damaged, so the backup has its last valid copy, \(recovered.copy)")
-        }
-        guard let local = recovered?.configuration ?? (try? GatewayConfiguration.load(path: config, files: .note).get())
-        else {
-            throw Failure(.usage, "\(config) cannot be used: run this with sudo, or see covey check \(config)")
-        }
+        let (local, source) = try configurationToSave()
         let peers = (try? DaemonClient(path: local.api.socket).peers())?.map(\.address)
         let conditions = (try? DaemonClient(path: local.api.socket).status())?.conditions ?? []
         Progress.begin("checking the files")
         defer { Progress.end() }
         func write(to descriptor: Int32, name: String) throws -> BackupManifest {
-            let writer = BackupWriter(path: recovered?.copy ?? config, local: local, conditions: conditions)
+            let writer = BackupWriter(path: source, local: local, conditions: conditions)
             let manifest = try writer.write(
                 to: descriptor, name: name, withReadings: !noReadings, peers: peers ?? [],
                 now: SystemClock(trust: .always).stamp.wall)
@@ -77,6 +70,18 @@ struct BackupCommand: ParsableCommand {
                 + (isPrivate ? "so only its owner may read it" : "and this file system lets others read it")
                 + ". Keep it away from this board")
         try reportDamage(in: manifest)
+    }
+
+    /// Returns the configuration, and the path of the file that has its text.
+    private func configurationToSave() throws -> (GatewayConfiguration, String) {
+        switch ConfigurationLoader(path: config).load(files: .note) {
+        case .valid(let configuration): return (configuration, config)
+        case .damaged(_, let copy):
+            printMessage("\(config) is damaged, so the backup has its last valid copy, \(copy.path)")
+            return (copy.configuration, copy.path)
+        case .invalid:
+            throw Failure(.usage, "\(config) cannot be used: run this with sudo, or see covey check \(config)")
+        }
     }
 
     /// Renames the backup that would be replaced.

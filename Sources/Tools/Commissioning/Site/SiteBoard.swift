@@ -27,7 +27,7 @@ package struct SiteBoard {
         plan.gateway = name
         plan.describeNewBoard()
         let keepsFile = !force && file.hasSettings
-        var text = keepsFile ? try File.readText(path, limit: LastConfiguration.limit) : plan.text
+        var text = keepsFile ? try File.readText(path, limit: ConfigurationLoader.sizeLimit) : plan.text
         if keepsFile, let name, try Self.load(text, path).gateway.name != name {
             text = ConfigurationText(text).text(namingGateway: name)
             guard (try? Self.load(text, path)) != nil else {
@@ -117,7 +117,7 @@ package struct SiteBoard {
             try SetupFile(path: keyFile).write(secret: welcome?.keys ?? key.hexText + "\n")
         }
         let text = text(seeds: welcome?.seeds ?? [])
-        return (try? File.readText(path, limit: LastConfiguration.limit)) == text ? nil : try file.write(text)
+        return (try? File.readText(path, limit: ConfigurationLoader.sizeLimit)) == text ? nil : try file.write(text)
     }
 
     /// Redeems a code at its issuer. Changes nothing on this board.
