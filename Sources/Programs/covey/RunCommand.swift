@@ -36,11 +36,14 @@ struct RunCommand: AsyncParsableCommand {
         do {
             let gateway = try await Gateway.open(configuration, logger: logger, threshold: threshold)
             for note in gateway.notes { logger.warning("\(note.text(path: file.path))") }
-            let loader = ConfigurationLoader(path: file.path, dataDirectory: configuration.gateway.dataDirectory)
             switch start.origin {
             case .file:
                 await gateway.keepCopies(of: configuration)
-                do { try loader.recordDataDirectory() } catch { logger.warning("cannot record data_dir: \(error)") }
+                do {
+                    try ConfigurationLoader(path: file.path).record(dataDirectory: configuration.gateway.dataDirectory)
+                } catch {
+                    logger.warning("cannot record the place of the last valid configuration: \(error)")
+                }
             case .copyOfDamagedFile(let damage, let copy): gateway.report(damage, of: file.path, copy: copy)
             case .copyOfRefusedFile(let faults): gateway.refuse(faults)
             }
@@ -49,7 +52,7 @@ struct RunCommand: AsyncParsableCommand {
                 ProcessMemory.dropCodePages()
             }
             defer { cleanup.cancel() }
-            try await serve(gateway, loader)
+            try await serve(gateway)
         } catch {
             logger.critical("\(error)")
             throw ExitCode(Failure.Code.unhealthy.rawValue)
@@ -57,7 +60,7 @@ struct RunCommand: AsyncParsableCommand {
     }
 
     /// Runs the gateway until SIGTERM or Ctrl-C. SIGHUP reloads the configuration; reloads never overlap.
-    private func serve(_ gateway: Gateway, _ loader: ConfigurationLoader) async throws {
+    private func serve(_ gateway: Gateway) async throws {
         let signals = try ProcessSignals.arrivals([SIGHUP, SIGINT, SIGTERM])
         let (reloads, reload) = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
         let running = Task { try await gateway.run() }
@@ -66,13 +69,13 @@ struct RunCommand: AsyncParsableCommand {
                 if number == SIGHUP {
                     reload.yield()
                 } else {
-                    await gateway.prepareStop(loader)
+                    await gateway.prepareStop(path: file.path)
                     running.cancel()
                 }
             }
         }
         let reloading = Task {
-            for await _ in reloads { await gateway.reload(from: loader) }
+            for await _ in reloads { await gateway.reload(path: file.path) }
         }
         defer { for task in [listening, reloading] { task.cancel() } }
         try await running.value

@@ -8,8 +8,8 @@ package import TOMLConfiguration
 /// Reads `covey.toml` for a start, a reload, a stop and a backup. Its calls block.
 ///
 /// A power cut or a full card during an edit may damage the file, and the board may be out of reach for weeks. So the
-/// data directory has a copy of the last configuration that was used. The file is damaged only if it is empty, has
-/// zeros, or is that copy cut off within a line. Anything else is taken as a person has written it.
+/// data directory has a copy of the last configuration that was used. The file is damaged only if it is gone, is
+/// empty, has zeros, or is that copy cut off within a line. Anything else is taken as a person has written it.
 package struct ConfigurationLoader: Sendable {
     /// The last configuration that was used. Messages about it name the original file.
     package struct Copy: Sendable {
@@ -36,25 +36,27 @@ package struct ConfigurationLoader: Sendable {
 
     /// The path of the configuration file.
     package let path: String
-    private let dataDirectory: String?
+    private let inUse: Copy?
 
-    /// - Parameter dataDirectory: The folder of the running gateway; `nil` before a start.
-    package init(path: String, dataDirectory: String? = nil) {
+    /// - Parameter inUse: The configuration of a running gateway, whose disk may lack the copy.
+    package init(path: String, inUse: Copy? = nil) {
         self.path = path
-        self.dataDirectory = dataDirectory
+        self.inUse = inUse
     }
 
     package func load(files: FileCheck) -> Outcome {
         let bytes: [UInt8]? = try? File.read(path, limit: Self.sizeLimit + 1)
-        // An ordinary file ends with a line break, and needs no look at the data directory, whose disk may hang.
-        if bytes?.last != UInt8(ascii: "\n") || hasZeros, let copy: Copy = copy,
+        let mayBeDamaged: Bool = bytes?.last != UInt8(ascii: "\n") || Self.hasZeros(bytes ?? [])
+        if mayBeDamaged, let copy: Copy = copy,
             let damage: Damage = damage(of: bytes, comparedWith: copy.configuration.file?.bytes ?? [])
         {
             return .damaged(damage, copy)
         }
-        switch bytes.map({ GatewayConfiguration.load(bytes: $0, path: path, files: files) })
+        // The second call words the error of a file that cannot be read.
+        let loaded: Result<GatewayConfiguration, ConfigurationFaults> =
+            bytes.map { GatewayConfiguration.load(bytes: $0, path: path, files: files) }
             ?? GatewayConfiguration.load(path: path, files: files)
-        {
+        switch loaded {
         case .success(let configuration): return .valid(configuration)
         case .failure(let faults): return .invalid(faults)
         }
@@ -81,6 +83,7 @@ package struct ConfigurationLoader: Sendable {
 
     /// `nil` if no valid copy is found.
     package var copy: Copy? {
+        if let inUse { return inUse }
         for folder in copyFolders {
             guard let text = DataDirectory(visiting: folder).read(Self.copyName, isValid: { !$0.isEmpty }),
                 case .success(let configuration) = GatewayConfiguration.load(bytes: text, path: path, files: .note)
@@ -92,9 +95,7 @@ package struct ConfigurationLoader: Sendable {
 
     /// The folders that may have the copy. Without a record of the data directory, the rest of the file may name it.
     private var copyFolders: [String] {
-        if let known: String = dataDirectory ?? (try? File.readText(recordPath, limit: 4096)), !known.isEmpty {
-            return [known]
-        }
+        if let recorded: String = try? File.readText(recordPath, limit: 4096), !recorded.isEmpty { return [recorded] }
         let text: String = (try? File.readText(path, limit: Self.sizeLimit)) ?? ""
         let named: String? = text.split(separator: "\n").first { $0.drop { $0 == " " }.hasPrefix("data_dir") }?
             .split(separator: "\"").dropFirst().first.map(String.init)
@@ -112,8 +113,8 @@ package struct ConfigurationLoader: Sendable {
 
     /// Records the data directory in the service's own folder, since a damaged file no longer names it. Otherwise the
     /// copy in a former data directory would be taken for the last one.
-    package func recordDataDirectory() throws {
-        guard let dataDirectory, let serviceFolder: String = Self.serviceFolder else { return }
+    package func record(dataDirectory: String) throws {
+        guard let serviceFolder: String = Self.serviceFolder else { return }
         guard File.resolved(dataDirectory) != File.resolved(serviceFolder) else { return try File.remove(recordPath) }
         guard (try? File.readText(recordPath, limit: 4096)) != dataDirectory else { return }
         try File.replace(recordPath, with: Array(dataDirectory.utf8))

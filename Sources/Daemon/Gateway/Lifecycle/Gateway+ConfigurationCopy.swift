@@ -7,6 +7,12 @@ package import TOMLConfiguration
 extension Gateway {
     private static let configurationFile: String = "covey.toml"
 
+    /// Returns a loader that compares the file at `path` with the configuration in use.
+    func loader(for path: String) -> ConfigurationLoader {
+        let copyPath: String = "\(files.path)/\(ConfigurationLoader.copyName)"
+        return ConfigurationLoader(path: path, inUse: .init(configuration: site.files.local, path: copyPath))
+    }
+
     /// Reports that the file at `path` is damaged, and that its last valid copy stays in use.
     package func report(_ damage: ConfigurationLoader.Damage, of path: String, copy: ConfigurationLoader.Copy) {
         let fault: String = "\(path) is damaged, as by a power cut"

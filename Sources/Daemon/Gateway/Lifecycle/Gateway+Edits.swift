@@ -19,11 +19,13 @@ extension Gateway {
     }
 
     /// Call it before a stop. After an edit and a restart, the gateway could no longer switch a relay that was removed.
-    package func prepareStop(_ loader: ConfigurationLoader) async {
+    ///
+    /// - Parameter path: The path of `covey.toml`.
+    package func prepareStop(path: String) async {
         let current = context.configuration
         let ofSite = current.relayElements.filter { current.siteElements.contains(ElementName("device", $0.id)) }
         guard current.relayElements.contains(where: { !$0.isOutput && !ofSite.contains($0) }),
-            case .valid(var next) = loader.load(files: .fault)
+            case .valid(var next) = loader(for: path).load(files: .fault)
         else { return }
         next.devices += ofSite
         await releaseRelays(missingIn: next)

@@ -13,16 +13,16 @@ import TOMLConfiguration
 /// Applies a changed configuration while the gateway runs. Unchanged parts keep their connections, GPIO lines and
 /// counts.
 extension Gateway {
-    /// Applies the file that `loader` reads. If that has faults or is damaged, nothing changes: the reason is logged,
+    /// Applies the file at `path`. If that has faults or is damaged, nothing changes: the reason is logged,
     /// and `covey status` shows it until a reload succeeds. Call it again only after it has returned.
-    package func reload(from loader: ConfigurationLoader) async {
+    package func reload(path: String) async {
         await reloadLock.enter()
         defer { reloadLock.leave() }
         manager.reloading()
-        switch loader.load(files: .fault) {
+        switch loader(for: path).load(files: .fault) {
         case .valid(let local): await reload(local)
         case .invalid(let faults): refuse(faults)
-        case .damaged(let damage, let copy): report(damage, of: loader.path, copy: copy)
+        case .damaged(let damage, let copy): report(damage, of: path, copy: copy)
         }
         manager.ready(status: "gateway \(context.name) runs")
     }
