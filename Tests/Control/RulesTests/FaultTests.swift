@@ -410,8 +410,10 @@ import Testing
     @Test(arguments: [ConditionKind.configurationRefused, .subscriptionRefused, .notificationsLost])
     func `a refusal or a loss is notified, without the text of the file`(kind: ConditionKind) {
         var site = site()
-        site.run(100, conditions: [Condition(kind, "", "the secret")])
-        #expect(site.messages().map { $0["text"]?.contains("secret") } == [kind != .configurationRefused])
+        var condition = Condition(kind, "", "an error")
+        condition.ownerText = "an error with the secret"
+        site.run(100, conditions: [condition])
+        #expect(site.messages().map { $0["text"]?.contains("secret") } == [false])
     }
 
     @Test func `a replaced probe costs one message`() {

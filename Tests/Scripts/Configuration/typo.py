@@ -4,10 +4,11 @@ import os
 import subprocess
 
 from gateways import Gateway, folder, program, until
+from unattended import owner_status
 
 
 def conditions():
-    return {found["code"]: found["text"] for found in gateway.get("/v1/status")["conditions"]}
+    return {found["code"]: found["text"] for found in owner_status(gateway)["conditions"]}
 
 
 def expect_refusal():

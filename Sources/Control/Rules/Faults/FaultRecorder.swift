@@ -88,10 +88,6 @@ struct FaultRecorder: Sendable {
         let isOfRelay = sharedRelay(code: condition.code, subject: condition.subject, step.rules) != nil
         let isCommon = isOfRelay || ConditionKind.faultScopes[condition.code] == .site
         var text = condition.text
-        // The error may quote a secret from the file.
-        if condition.code == ConditionKind.configurationRefused.code {
-            text = "the new configuration has errors, and is not used; covey check shows them"
-        }
         if condition.code == ConditionKind.peerMissing.code {
             text = "gateway \(condition.subject) does not answer"
         } else if !isOfRelay, step.rules.siteName != nil || !step.duties.knownPeers.isEmpty {
