@@ -82,6 +82,21 @@ import Testing
         await sink.close()
     }
 
+    @Test func `only the newest rotated files are kept, also across a restart`() async throws {
+        let path = folder + "/out.jsonl"
+        for name in [".1", ".2", ".3", ".1.gz", ".20270104"] {
+            try Data("old\n".utf8).write(to: URL(fileURLWithPath: path + name))
+        }
+        for bases in [0..<3, 3..<6] as [Range<UInt64>] {
+            let sink = FileSink(path: path, rotateAt: ByteCount(1), keptFiles: 2)
+            for base in bases { #expect(await sink.send(batch(base)) == .accepted) }
+            await sink.close()
+        }
+        let names = try FileManager.default.contentsOfDirectory(atPath: folder).sorted()
+        #expect(names == ["", ".1.gz", ".20270104", ".7", ".8"].map { "out.jsonl" + $0 })
+        #expect(try [".7", ".8", ""].map { try lines(path + $0)[0] } == [json(3), json(4), json(5)])
+    }
+
     @Test func aMovedFileIsCreatedAgain() async throws {
         let path = folder + "/out.jsonl"
         let sink = FileSink(path: path)

@@ -80,7 +80,7 @@ extension RingRow {
             }),
         RingRow(
             "somebody else's: `sudo covey run` was tried once",
-            says: "it cannot be opened (Permission denied): set aside as ",
+            says: "ring: Permission denied; run sudo chown -R ",
             keeps: .none, asNobody: true,
             spoil: { data, _ in chmod(data + "/ring", 0) }),
         RingRow(

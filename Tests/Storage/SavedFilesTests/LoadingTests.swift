@@ -112,6 +112,19 @@ struct LoadingTests {
         try await directory.run { #expect(contents($0) == ["valve released", "limit 7"]) }
     }
 
+    @Test(arguments: [Directory.Damage.emptied, .zeroed])
+    func `a copy serves for an unusable original, also if the lock is empty`(damage: Directory.Damage) async throws {
+        try directory.write([], to: "lock")
+        for name in [rules, bucket] { try directory.damage(name, damage, at: "") }
+        try await directory.run { files in
+            // The first write deletes the copies that an earlier release may have left.
+            files.save("1", as: "crashes.json")
+            files.flush()
+            #expect(contents(files) == ["valve held shut", "limit 4"])
+            #expect(files.reports == [rules, bucket].map { "file-repaired \($0)" })
+        }
+    }
+
     @Test func `a command reads the copy, and changes nothing`() throws {
         try directory.damage(rules, .flipped, at: "shut")
         try directory.damage(bucket, .flipped, at: "limit 4")
