@@ -58,7 +58,7 @@ extension GatewayCore {
             switch key.kind {
             case StateKind.stream:
                 guard let record = StreamRecord(value) else { break }
-                ledger.restore(record.counts, for: DeviceID(key.name))
+                ledger.restore(record, for: DeviceID(key.name))
                 positions[DeviceID(key.name)] = record.position
             case StateKind.wear:
                 maintenance.wear.restore(value)

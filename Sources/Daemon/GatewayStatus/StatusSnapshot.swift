@@ -79,7 +79,7 @@ package final class StatusSnapshot: Sendable {
         let own = monitor.history.withLock { history in
             let losses = history.losses(
                 of: core, brokers: brokers, monitoring: monitoring, lastRejections: devices.lastRejections,
-                reported: devices.reported,
+                reported: devices.reported, isDeviceTableFull: devices.isTableFull,
                 now: now)
             let all = history.date(present + losses, now: now, wall: wall)
             return Condition.Severity.allCases.reversed().flatMap { severity in all.filter { $0.severity == severity } }

@@ -54,6 +54,28 @@ struct AccountTests {
         #expect(bench.core.sinks[0].account.unattributed == UploadCounts())
     }
 
+    @Test(arguments: [true, false])
+    func `streams beyond the limit are dissolved, and the totals stay exact`(isSinkUp: Bool) throws {
+        let bench = try Bench(segments: 16, geometry: Geometry(segmentBytes: 4 << 20, blockBytes: 64 << 10))
+        let cars = Ledger.streamLimit + 1500
+        for first in stride(from: 0, to: cars, by: 20) {
+            bench.submit((first..<first + 20).flatMap { bench.readings(2, of: "car-\($0)") } + bench.readings(1))
+            if isSinkUp { bench.deliver() }
+            bench.advance(by: .seconds(20))
+            guard first > Ledger.streamLimit, first % 260 == 0 else { continue }
+            try bench.restart(on: bench.disk.afterKill())
+            #expect(bench.core.isBalanced)
+        }
+        _ = drain(bench)
+        let stored = UInt64(bench.held().count)
+        #expect(bench.core.ledger.streamCount <= Ledger.streamLimit && bench.core.ledger.total.stored == stored)
+        #expect(!bench.core.ledger.contains(DeviceID("car-0")))
+        #expect(bench.core.ring.states.count { $0.key.kind == StateKind.stream } <= Ledger.streamLimit)
+        let rows = try rows(bench)
+        #expect(rows.values.reduce(0) { $0 + $1.uploaded } == stored)
+        #expect(rows[DeviceID("d")]?.uploaded == UInt64(cars / 20))
+    }
+
     @Test("Refused readings that a start cannot attribute are counted for no stream")
     func namelessRefusals() throws {
         var settings = GatewayCore.Settings()

@@ -179,6 +179,10 @@ package struct ConditionKind: Hashable, Sendable {
     package static let alarmLimit = ConditionKind(
         "alarm-limit", .degraded, "Alarms match more series than can be watched.",
         remedy: "make the patterns of the alarms narrower")
+    package static let deviceLimit = ConditionKind(
+        "device-limit", .degraded,
+        "The table of devices is full, and none can give way; or a device was refused for that reason within the last day.",
+        remedy: "make the topics of [[device]] narrower, or the patterns of the alarms")
     package static let partQuarantined = ConditionKind(
         "part-quarantined", .degraded, "A part of the gateway has failed repeatedly, and is paused.",
         remedy: "remove the cause: the part restarts automatically")
@@ -386,7 +390,8 @@ package struct ConditionKind: Hashable, Sendable {
         readingsDropped, leavingCluster, linkDown, mdnsFailing, protocolMismatch, certificateExpiring,
         keyRotationStalled, peerMissing, copiesMissing, bucketImpaired, bucketSingleVoter, commandsUnavailable,
         nameAmbiguous,
-        notifierFailing, notifierBudgetUsed, alarmLimit, partQuarantined, configurationRefused, restartNeeded,
+        notifierFailing, notifierBudgetUsed, alarmLimit, deviceLimit, partQuarantined, configurationRefused,
+        restartNeeded,
         ledgerUnbalanced,
         siteFileRefused, siteSetupNeeded, siteAddressUnheld, siteAddressDoubled, siteAddressUnguarded,
         siteVersionSetAside, sitePeerOutside, siteFileWithdrawn, siteAddressBypassed, clientsRefused, oldLoginValid,
@@ -425,7 +430,7 @@ extension ConditionKind {
                 readingsRefused, readingsEvicted, readingsDamaged, readingsDropped, diskNotWritable, diskHung,
                 dataInOverlay, segmentRetired, saveFailing, dataLost, ringDamaged, partQuarantined, siteFileRefused,
                 siteAddressUnguarded, clocksDisagree, protectionMissing, gatewayCrashing, siteSetupNeeded,
-                uploadBudgetLow, configurationRefused, notificationsLost,
+                uploadBudgetLow, configurationRefused, notificationsLost, deviceLimit, alarmLimit,
             ],
             .relay: [
                 relayNotFollowing, relayConflict, controlUnable, controlOverrun, relayUnproven, requirementUnknown,

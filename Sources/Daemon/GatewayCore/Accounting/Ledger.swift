@@ -33,6 +33,8 @@ package struct Ledger: Sendable {
         var counts = StreamCounts()
         /// Accepted, and neither stored nor dropped yet.
         var waiting: UInt64 = 0
+        /// The position in its newest record.
+        var recordedAt: LedgerPosition?
 
         mutating func accept(_ count: UInt64) {
             counts.received += count
@@ -67,7 +69,13 @@ package struct Ledger: Sendable {
     /// The stream of readings whose device is not known any more.
     package static let unattributed = DeviceID("(unattributed)")
 
+    /// Beyond this number, the streams that have rested longest are added to ``unattributed``. Each stream has a record
+    /// in every segment of the ring, and one more for each sink.
+    package static let streamLimit: Int = Limits.devices + Limits.devices / 4
+
     package var devices: [DeviceID] { streams.keys.sorted() }
+    package var streamCount: Int { streams.count }
+    package func contains(_ device: DeviceID) -> Bool { streams[device] != nil }
     package subscript(device: DeviceID) -> StreamCounts { streams[device]?.counts ?? StreamCounts() }
     package func waiting(_ device: DeviceID) -> UInt64 { streams[device]?.waiting ?? 0 }
 
@@ -123,6 +131,7 @@ package struct Ledger: Sendable {
         let devices = (all ? changed.union(grown) : changed).sorted()
         if all { grown.removeAll(keepingCapacity: true) } else { grown.subtract(changed) }
         changed.removeAll(keepingCapacity: true)
+        for device in devices { streams[device]?.recordedAt = position }
         return devices.map { ($0, StreamRecord(counts: self[$0], position: position).bytes) }
     }
 
@@ -138,6 +147,26 @@ package struct Ledger: Sendable {
     /// Restores the counts of a stream from its record.
     package mutating func restore(_ counts: StreamCounts, for device: DeviceID) {
         streams[device, default: Stream()].counts = counts
+    }
+
+    /// Restores a stream from its record.
+    mutating func restore(_ record: StreamRecord, for device: DeviceID) {
+        streams[device] = Stream(counts: record.counts, recordedAt: record.position)
+    }
+
+    /// The streams of devices whose records have all their counts, in no particular order.
+    var restingStreams: [(device: DeviceID, recordedAt: LedgerPosition?)] {
+        streams.compactMap { device, stream in
+            let isResting: Bool = stream.waiting == 0 && !changed.contains(device) && !grown.contains(device)
+            let isOfDevice: Bool = device != Self.unattributed && device != Self.unrouted
+            return isResting && isOfDevice ? (device, stream.recordedAt) : nil
+        }
+    }
+
+    /// Adds the counts of one of the ``restingStreams`` to ``unattributed``, and removes it.
+    mutating func dissolve(_ device: DeviceID) {
+        guard let stream: Stream = streams.removeValue(forKey: device) else { return }
+        count(stream.counts, for: Self.unattributed)
     }
 
     /// Adds readings of `device` that an earlier process stored after it had last stored the stream's record.

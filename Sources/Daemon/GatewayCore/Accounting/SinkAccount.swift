@@ -91,6 +91,17 @@ package struct SinkAccount: Sendable {
         grown.insert(device)
     }
 
+    /// Adds the counts of a stream to those of ``Ledger/unattributed``, and removes it.
+    mutating func dissolve(_ device: DeviceID) {
+        guard let counts: UploadCounts = streams.removeValue(forKey: device) else { return }
+        streams[Ledger.unattributed, default: UploadCounts()].add(counts)
+        grown.remove(device)
+        checkpoint.changed.remove(device)
+        checkpoint.changed.insert(Ledger.unattributed)
+        // No record has these counts until the next checkpoint, so that is due at once.
+        checkpoint.takenAt = nil
+    }
+
     /// Returns the streams that have completed readings since the last call, ascending.
     mutating func drainGrown() -> [DeviceID] {
         defer { grown.removeAll(keepingCapacity: true) }

@@ -76,6 +76,7 @@ extension GatewayCore {
         if let record = ledger.drainPositionRecord() {
             version = newest(putState(StateKey(StateKind.ledgerPosition, ""), record))
         }
+        dissolveSurplusStreams()
         let streams = ledger.drainStreamRecords(all: isCounting)
         for (device, record) in streams {
             version = newest(putState(StateKey(StateKind.stream, device.rawValue), record))

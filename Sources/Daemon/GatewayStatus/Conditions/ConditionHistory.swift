@@ -54,6 +54,16 @@ package struct ConditionHistory: Sendable {
         return Growth(amount: value - counter.base, age: grownAt.duration(to: now))
     }
 
+    /// Removes the counters of subjects that are gone, once there are many.
+    ///
+    /// - Parameter prefixes: The name of such a counter is one of these, followed by the subject.
+    mutating func forgetCounters(of prefixes: [String], isGone: (String) -> Bool) {
+        guard counters.count > 4 * Limits.devices else { return }
+        counters = counters.filter { name, _ in
+            !prefixes.contains { name.hasPrefix($0) && isGone(String(name.dropFirst($0.count))) }
+        }
+    }
+
     /// Gives each condition its beginning, and forgets those that have ended. Beginnings are kept by the monotonic
     /// clock, so that they stay right when the wall clock is set.
     mutating func date(_ conditions: [Condition], now: MonotonicInstant, wall: UnixTime) -> [Condition] {

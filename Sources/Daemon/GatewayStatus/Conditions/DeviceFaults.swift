@@ -27,6 +27,8 @@ package struct DeviceFaults: Sendable {
     private static let emptyLimit = 3
     /// A replaced probe is shown for this time, which is longer than the usual `fault_delay`.
     private static let replacementTime: Duration = .seconds(900)
+    /// `true` if the table of devices is full, and none of them can give way.
+    package var isTableFull: Bool = false
 
     package init() {}
 

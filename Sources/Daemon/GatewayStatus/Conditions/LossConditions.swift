@@ -12,7 +12,7 @@ extension ConditionHistory {
     mutating func losses(
         of core: GatewayCore, brokers: [BrokerSnapshot] = [], monitoring: MonitoringSnapshot,
         lastRejections: [DeviceID: Rejection],
-        reported: Set<DeviceID>, now: MonotonicInstant
+        reported: Set<DeviceID>, isDeviceTableFull: Bool = false, now: MonotonicInstant
     ) -> [Condition] {
         var conditions: [Condition] = []
         backlogs = backlogs.filter { name, _ in core.sinks.contains { $0.name == name } }
@@ -34,7 +34,9 @@ extension ConditionHistory {
         }
         var overRate = [(DeviceID, UInt64)]()
         var rejected = [(DeviceID, UInt64)]()
-        for device in core.ledger.devices {
+        forgetCounters(of: ["quota ", "rejected "]) { !core.ledger.contains(DeviceID($0)) }
+        // The counts of that stream grow by old ones.
+        for device in core.ledger.devices where device != Ledger.unattributed {
             let counts = core.ledger[device]
             if let count = recent("quota \(device)", counts.dropped[DropReason.quota.rawValue], now: now) {
                 overRate.append((device, count))
@@ -58,6 +60,11 @@ extension ConditionHistory {
             let last = lastRejections[device].map { "; the last: \($0.detail)" } ?? ""
             return Condition(
                 .valuesRejected, device.rawValue, "device \(device): \(counted(count, "value")) rejected\(last)")
+        }
+        let refusals = core.ledger[Ledger.unrouted].rejected[Rejection.Reason.tooManyDevices.rawValue]
+        if recent("devices", refusals, within: Self.pastLoss, now: now) != nil || isDeviceTableFull {
+            let text = "new devices are refused, as the table of devices is full; \(ConditionKind.deviceLimit.remedy)"
+            conditions.append(Condition(.deviceLimit, "", text))
         }
         if let count = recent("notifications", monitoring.lostNotifications, within: Self.pastLoss, now: now) {
             conditions.append(Condition(.notificationsLost, "", "\(counted(count, "notification")) given up"))
