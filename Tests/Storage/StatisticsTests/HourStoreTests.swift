@@ -34,6 +34,18 @@ import Testing
         }
     }
 
+    @Test func `beyond the limit of series, short histories go, and the newest series stay`() async throws {
+        let board = try await board(days: 30)
+        try board.store((0..<8).map { reading("car-\($0)/t", .number(1), at: (40 + $0) * day) })
+        try await board.summarize()
+        try await board.save()
+        #expect(try await board.summarizer.hours.removeSurplusSeries(limit: 9) == 0)
+        #expect(try await board.summarizer.hours.removeSurplusSeries(limit: 4) == 5)
+        try await board.cutPower()
+        let devices = board.summarizer.hours.series.map(\.series.device.rawValue).sorted()
+        #expect(devices == ["air", "car-5", "car-6", "car-7"])
+    }
+
     @Test func `old hours go in whole periods, but not because of a clock that has jumped ahead`() async throws {
         let board = try await board(days: 300)
         try board.evictAll()

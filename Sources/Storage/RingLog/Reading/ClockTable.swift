@@ -18,9 +18,8 @@ package struct ClockTable: Sendable {
     /// Oldest first.
     package private(set) var anchors: [ClockAnchor] = []
     private var offsets: [BootID: Microseconds] = [:]
-    /// Maximum number of boots. A ring holds days of readings; a board that boots more often in that time has other
-    /// problems.
-    private static let maxAnchors = 256
+    /// Maximum number of boots. A ring may hold years of readings, and a solar board boots each day.
+    private static let maxAnchors = 2048
 
     package init() {}
 

@@ -32,6 +32,8 @@ package struct HourStore: Sendable {
     static let state = KeySpace("state")
     /// Each start of a gateway begins a log. The oldest are long gone from all rings.
     private static let logLimit = 8192
+    /// Each series costs memory. This is enough for five years of a dozen passing radio sensors a day.
+    package static let seriesLimit: Int = 4 * Limits.series
     /// So many fit into one value, whatever their names.
     static let lostChunkLimit = 1024
 
@@ -308,12 +310,43 @@ package struct HourStore: Sendable {
                 writes.append(.delete(Self.recipeSpace, key: series.name))
             }
         }
-        for start in stride(from: 0, to: writes.count, by: KeyValueLimits.batchWrites) {
-            try await store.apply(Array(writes[start...].prefix(KeyValueLimits.batchWrites)))
-        }
+        try await apply(writes)
         self = rest
         updateTotals()
         return true
+    }
+
+    /// Removes series if there are more than `limit`, and returns their number. Call it after ``save(held:)``.
+    ///
+    /// The quarter of the limit that was heard last stays. Of the others, those with the shortest history go first.
+    package mutating func removeSurplusSeries(limit: Int = seriesLimit) async throws(KeyValueError) -> Int {
+        guard !hasUnsaved, directory.count > limit else { return 0 }
+        let sizes = directory.map { series, periods in
+            (series: series, bytes: periods.values.reduce(0) { $0 + $1.bytes }, last: lastHour(of: series) ?? 0)
+        }
+        let removed: [StoredSeries] = sizes.sorted { ($0.last, $0.series) < ($1.last, $1.series) }.dropLast(limit / 4)
+            .sorted { ($0.bytes, $0.last, $0.series) < ($1.bytes, $1.last, $1.series) }
+            .prefix(directory.count - limit + limit / 16).map(\.series)
+        var rest = self
+        var writes: [KeyValueWrite] = []
+        for series in removed {
+            for period in periods(of: series) {
+                writes += [Self.directorySpace, Self.chunks].map { .delete($0, key: Self.key(series, period)) }
+            }
+            writes.append(.delete(Self.recipeSpace, key: series.name))
+            rest.directory[series] = nil
+            rest.recipes[series] = nil
+        }
+        try await apply(writes)
+        self = rest
+        updateTotals()
+        return removed.count
+    }
+
+    private func apply(_ writes: [KeyValueWrite]) async throws(KeyValueError) {
+        for start in stride(from: 0, to: writes.count, by: KeyValueLimits.batchWrites) {
+            try await store.apply(Array(writes[start...].prefix(KeyValueLimits.batchWrites)))
+        }
     }
 
     private mutating func forgetOldLogs(except held: Set<LogID>) {

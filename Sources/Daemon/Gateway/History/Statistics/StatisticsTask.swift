@@ -279,6 +279,9 @@ struct StatisticsTask {
         writtenBytes += bytes
         // SQLite writes each page to its log, and later to the file.
         await context.core.handle(.indexWritten(bytes: 2 * bytes))
+        if case let removed = try await hours.removeSurplusSeries(), removed > 0 {
+            context.logger.warning("the hourly statistics have too many series, so the \(removed) shortest are removed")
+        }
         let stamp = context.clock.stamp
         repeat {
             shared.publish(hours, isSaving: true)
