@@ -28,11 +28,16 @@ package struct Declarations: Hashable, Sendable {
     /// Of devices, and of gateways. Years of replaced devices fit beside the present ones.
     private static let limit = 4 * Limits.devices
 
+    /// All entries are saved as one value, which may have 1 MiB.
+    private static let byteLimit: Int = 768 << 10
+
     private var entries: [Key: Entry] = [:]
     /// The names of all gateways that were ever members.
     package private(set) var gateways: [NodeID: String] = [:]
 
     package init() {}
+
+    package var count: Int { entries.count }
 
     package subscript(key: Key, metric: String) -> SeriesTraits? { entries[key]?.metrics[metric] }
 
@@ -43,6 +48,18 @@ package struct Declarations: Hashable, Sendable {
         guard new != old?.metrics ?? [:], old != nil || entries.count < Self.limit else { return }
         // This clock may be behind that of the last writer.
         entries[key] = Entry(time: max(time, UnixTime((old?.time.rawValue ?? 0) + 1)), metrics: new)
+    }
+
+    /// Makes room once the table nears its limits. The oldest entries of devices that are out of use give way.
+    package mutating func trim(keeping isInUse: (DeviceID) -> Bool) {
+        var isTooLarge: Bool { entries.count > Self.limit * 3 / 4 || encoded.count > Self.byteLimit }
+        guard entries.count > Limits.devices, isTooLarge else { return }
+        var unused = entries.filter { !isInUse($0.key.device) }
+            .sorted { ($0.value.time, $0.key) < ($1.value.time, $1.key) }[...]
+        while isTooLarge, !unused.isEmpty {
+            for (key, _) in unused.prefix(512) { entries[key] = nil }
+            unused = unused.dropFirst(512)
+        }
     }
 
     package mutating func name(_ node: NodeID, _ name: String) {

@@ -45,6 +45,8 @@ package struct SessionContext: Sendable {
     package var peers = Peers()
     /// Returns the series whose newest value has ended, as by a last will or a failed probe.
     package var ended: @Sendable () async -> Set<Series> = { [] }
+    /// Returns `true` for a device that has recently given way to others, so that its retained topics must go.
+    package var wasEvicted: @Sendable (DeviceID) -> Bool = { _ in false }
     package let gateway: String
     /// The gateway's name in topics and ids. It has that of the site if other sites use the broker.
     package var publicName: String

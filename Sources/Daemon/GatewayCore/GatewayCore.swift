@@ -166,6 +166,7 @@ package struct GatewayCore: Sendable {
         case .served(let broker, let pages): serve(broker, pages, now: now)
         case .configurations(let copies): publishConfigurations(copies, now: now)
         case .valuesEnded(let ends): endValues(ends, now: now)
+        case .devicesEvicted(let devices, let owner): forgetNewestReadings(of: devices, storedBy: owner)
         case .conditions(let conditions): publishConditions(conditions, now: now)
         case .catalogueChanged(let digest): publishCatalogueDigest(digest, now: now)
         case .brokerMessage(let payload, let node): send(.brokers, payload, to: node)

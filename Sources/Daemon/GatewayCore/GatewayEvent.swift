@@ -102,6 +102,8 @@ package enum GatewayEvent: Sendable {
     case configurations([ConfigurationCopy])
     /// Devices have said that these values no longer hold.
     case valuesEnded([ValueEnd])
+    /// These devices have given way to others. `owner` has stored their readings, and is `nil` for this gateway.
+    case devicesEvicted(Set<DeviceID>, owner: NodeID?)
     /// Publish these conditions of this gateway, and no others. The most severe come first.
     case conditions([Condition])
     /// Publish this digest of the gateway's catalogue. Repeating a digest causes no message.

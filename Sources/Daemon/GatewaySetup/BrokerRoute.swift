@@ -96,9 +96,8 @@ extension GatewayConfiguration {
             if let discovery = source.discovery {
                 return feeds(of: catalog(discovery), at: broker).compactMap { feed in
                     guard let id = device.deviceID(named: feed.device),
-                        var topic = try? TopicRoute(filter: TopicFilter(feed.topic), id: id.rawValue)
+                        let topic = try? TopicRoute(filter: TopicFilter(feed.topic), id: id.rawValue)
                     else { return nil }
-                    topic.isAnnounced = true
                     return BrokerRoute(
                         topic: topic, device: device, kind: source.decoder, decoding: source.decoding, announced: feed)
                 }

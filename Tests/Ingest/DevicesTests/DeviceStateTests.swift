@@ -46,10 +46,14 @@ struct DeviceStateTests {
         #expect(catalog.feeds.map(\.topic) == ["a/text"])
     }
 
-    @Test func `announced devices leave room for configured ones`() {
-        let roster = DeviceRegistry(limit: 8)
-        #expect((0..<8).count { roster.admit(DeviceID("announced-\($0)"), isAnnounced: true) } == 6)
-        #expect(roster.admit(DeviceID("tank")))
+    @Test func `a full table admits to its spare places while it can evict, and always a configured device`() {
+        let roster = DeviceRegistry(limit: 8, sparePlaces: 2)
+        #expect((0..<9).allSatisfy { roster.admit(DeviceID("car-\($0)")) })
+        roster.canEvict = false
+        #expect(!roster.admit(DeviceID("late")))
+        roster.canEvict = true
+        #expect(roster.admit(DeviceID("late")) && !roster.admit(DeviceID("later")))
+        #expect(roster.register(DeviceID("tank")))
     }
 
     @Test("a batch gives each message its own readings, in order, stamped on arrival")

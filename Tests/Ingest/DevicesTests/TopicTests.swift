@@ -184,6 +184,9 @@ struct TopicRouterTests {
         #expect(lines(one.route("c")) == [#"too-many-devices: device limit reached: "c" is not added"#])
         #expect(lines(one.route("b")) == ["b:0"])
         #expect(roster.ids == [DeviceID("a"), DeviceID("b")])
+        // An evicted device is admitted anew, although its topic was cached.
+        roster.remove(DeviceID("a"))
+        #expect(lines(one.route("a")) == ["a:0"] && roster.count == 2)
     }
 
     @Test("a flood of 100,000 devices is rejected at the limit, and existing devices continue")

@@ -51,6 +51,8 @@ package actor HomeAssistantSink: SessionSink {
     private let peerLosses = Mailbox<Void>(capacity: 1, overflow: .dropNewest)
     /// The type of each series' first value. Its entity keeps it.
     private var kinds: [Series: HomeAssistantEntity.Kind] = [:]
+    /// The result of ``owner(of:)`` for each device that was published. After an eviction, the gateway cannot tell.
+    private var owners: [DeviceID: String?] = [:]
     /// The series that are announced on this connection.
     private var announced: Set<Series> = []
     /// What was published for each device on this connection.
@@ -141,8 +143,37 @@ package actor HomeAssistantSink: SessionSink {
         await turn.enter()
         defer { turn.leave() }
         guard link.connectionAge != nil, !isAvailable.isEmpty else { return }
-        _ = await publishAvailability(of: Set(isAvailable.keys), living: livingSeries())
+        let living: Set<Series> = await livingSeries()
+        guard await deleteEvictedDevices(except: Set(living.map(\.device))) == .accepted else { return }
+        _ = await publishAvailability(of: Set(isAvailable.keys), living: living)
         if showsEnds { _ = await publishEnds(of: Array(isCurrent.keys), ended: context.ended()) }
+    }
+
+    /// Removes their entities from Home Assistant, and their retained topics from the broker.
+    private func deleteEvictedDevices(except alive: Set<DeviceID>) async -> SendOutcome {
+        let evicted: [DeviceID: String?] = owners.filter { !alive.contains($0.key) && context.wasEvicted($0.key) }
+        guard !evicted.isEmpty else { return .accepted }
+        var topics: [String] = []
+        let series: [Series: HomeAssistantEntity.Kind] = kinds.filter { evicted[$0.key.device] != nil }
+        for (series, kind) in series {
+            let entity = HomeAssistantEntity(series, kind: kind, gateway: evicted[series.device] ?? nil)
+            topics += ["\(prefix)/\(entity.component)/covey/\(entity.id)/config", entity.stateTopic]
+            if showsEnds { topics.append(entity.valueAvailabilityTopic) }
+        }
+        topics += evicted.map { HomeAssistantEntity.availabilityTopic(of: $0.key, gateway: $0.value) }
+        let outcome: SendOutcome = await forEach(topics) { await self.retain([], at: $0) }
+        guard outcome == .accepted else { return outcome }
+        for device in evicted.keys {
+            owners[device] = nil
+            isAvailable[device] = nil
+        }
+        for series in series.keys {
+            kinds[series] = nil
+            isCurrent[series] = nil
+            announced.remove(series)
+            withheld.remove(series)
+        }
+        return .accepted
     }
 
     private func publishEnds(of series: [Series], ended: Set<Series>) async -> SendOutcome {
@@ -249,6 +280,7 @@ package actor HomeAssistantSink: SessionSink {
         let owner = owner(of: item.series.device)
         let kind = kinds[series] ?? HomeAssistantEntity.Kind(item.value)
         kinds[series] = kind
+        owners[series.device] = .some(owner)
         let entity = HomeAssistantEntity(series, kind: kind, gateway: owner)
         let meaning = context.traits.meaning(series, kind == .number)
         let choice = classes.of(series, kind: kind, meaning: meaning)

@@ -44,6 +44,15 @@ extension RuleSet {
         alarms.map(\.rule).filter { !$0.switchesDevice && $0.watches(device, series: known) }.map(\.name)
     }
 
+    /// Returns `true` for each series that some rule reads.
+    package var watchTest: (Series) -> Bool {
+        let inputs: Set<String> = Set(inputs)
+        return { series in inputs.contains(series.description) || alarms.contains { $0.rule.matches(series) } }
+    }
+
+    /// The names of the series that controls, derived series and comparisons read.
+    var inputs: [String] { controls.compactMap(\.series) + derived.flatMap(\.rule.inputs) + comparisons.map(\.series) }
+
     /// The series of a device that energy totals read; empty once the device is retired.
     func energyInputs(of device: String) -> [(series: String, maximumAge: Duration)] {
         guard let id = DeviceID(validating: device), !catalogue.retirements.contains(id) else { return [] }

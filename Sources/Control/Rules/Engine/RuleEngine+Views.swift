@@ -17,6 +17,13 @@ package struct AlarmView: Hashable, Sendable {
 
 // What the shell and people ask of the rules.
 extension RuleEngine {
+    /// Returns `true` for each series that a rule reads which only peers have.
+    package var watchTestOfPeers: @Sendable (Series) -> Bool {
+        { [interests = interests.onlyOfPeers] series in
+            interests.contains { $0.matches(series, named: series.description) }
+        }
+    }
+
     /// Increases with each change of the alarms, notifications and relays.
     package var revision: UInt64 { ledger.revision }
 

@@ -108,7 +108,7 @@ struct Backlog: Sendable {
 
     private mutating func place(of series: Series, adds: Bool) -> Int? {
         if let place = places[series] { return place }
-        guard adds, tracks.count < Limits.series else { return nil }
+        guard adds, tracks.count < Limits.series, rules.contains(where: { $0.matches(series) }) else { return nil }
         places[series] = tracks.count
         tracks.append(Track(series: series, episodes: episodes(of: series)))
         return tracks.count - 1

@@ -48,8 +48,6 @@ struct Interests: Sendable {
     private var matches: [Series: Match] = [:]
 
     mutating func setRules(_ rules: RuleSet) {
-        let inputs =
-            rules.controls.compactMap(\.series) + rules.derived.flatMap(\.rule.inputs) + rules.comparisons.map(\.series)
         own = rules.alarms.map(\.rule).flatMap { rule in
             let retired = rule.retirements.all.keys.filter(rule.mayMatch).sorted()
             let successors = retired.compactMap { rule.retirements.successors(of: $0).last }
@@ -57,7 +55,7 @@ struct Interests: Sendable {
                 Interest(kind: rule.hasThreshold ? .values : .silence, text: $0)
             }
         }
-        own += Set(inputs).sorted().map { Interest(kind: .input, text: $0) }
+        own += Set(rules.inputs).sorted().map { Interest(kind: .input, text: $0) }
         matches = [:]
     }
 
@@ -70,6 +68,9 @@ struct Interests: Sendable {
         return true
     }
 
+    /// The interests that only peers have.
+    var onlyOfPeers: Set<Interest> { Set(ofPeers.values.joined()).subtracting(own) }
+
     mutating func match(_ series: Series, _ rules: RuleSet) -> Match {
         if let known = matches[series] { return known }
         let name = series.description
@@ -81,7 +82,9 @@ struct Interests: Sendable {
             name: name, duties: alarms.map(\.duty) + rules.derived.filter { $0.rule.inputs.contains(name) }.map(\.duty),
             controls: controls.map(\.id), concernsRelays: isCompared || !controls.isEmpty, isWanted: !kinds.isEmpty,
             isThinned: kinds == [.silence])
-        if matches.count < Limits.series { matches[series] = match }
+        // The series of devices that are long gone must not keep new ones out.
+        if matches.count >= Limits.series { matches = [:] }
+        matches[series] = match
         return match
     }
 }

@@ -125,6 +125,7 @@ struct CatalogueTask: Sendable {
         let changes = Changes(of: [shared.changes], pause: Self.pause, clock: context.clock)
         var saved = savedDeclarations ?? Declarations()
         while await changes.next() {
+            await trimDeclarations()
             let present = shared.declarations
             if present != saved { store.put(present.encoded, for: "declarations", in: Self.space) }
             saved = present
@@ -132,6 +133,13 @@ struct CatalogueTask: Sendable {
                 await context.core.handle(.catalogueChanged(digest: shared.digest))
             }
         }
+    }
+
+    private func trimDeclarations() async {
+        guard shared.declarations.count > Limits.devices else { return }
+        let readings: [StoredReading] = await context.core.read { $0.latest.all + $0.copiedLatest.all }
+        let inUse: Set<DeviceID> = Set(readings.map(\.reading.series.device)).union(shared.retirements.all.keys)
+        shared.change { $0.declarations.trim { inUse.contains($0) || context.directory[$0] != nil } }
     }
 
     private var savedDeclarations: Declarations? {
@@ -142,6 +150,7 @@ struct CatalogueTask: Sendable {
     /// ever.
     private func declare(_ declared: inout [DeviceID: [String: SeriesTraits]], as own: LogOwners.Owner) async {
         var changes: [(Declarations.Key, [String: SeriesTraits])] = []
+        declared = declared.filter { context.directory[$0.key] != nil }
         for (id, entry) in context.directory.all {
             let traits = await entry.device.traits
             guard declared.updateValue(traits, forKey: id) != traits else { continue }

@@ -63,6 +63,7 @@ struct StatusSource: Sendable {
             faults.add(id, await entry.device.health, now: context.clock.now)
         }
         faults.unreadable += context.directory.failures
+        faults.isTableFull = !devices.roster.canEvict && context.configuration.devices.contains(where: \.isPattern)
         faults.announcements = brokers.discoveryLinks.faults
         let configuration = context.live.snapshot
         let uptime = context.startedAt.duration(to: context.clock.now)

@@ -36,7 +36,7 @@ final class DeviceDirectory: Sendable {
     let pressure = RingPressure()
 
     let crashGuard: any CrashGuard
-    private let retainedMemory: any RetainedMemory
+    let retainedMemory: any RetainedMemory
     private let report: @Sendable ([SourceReport]) -> Void
 
     /// - Parameter report: Gets those of all devices, and must not block.

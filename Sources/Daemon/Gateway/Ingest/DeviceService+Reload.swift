@@ -66,9 +66,8 @@ extension DeviceService {
     private func addDevices(_ devices: [DeviceConfiguration], _ report: inout ReloadReport) async {
         for device in devices {
             guard let id = DeviceID(validating: device.id), context.directory[id] == nil else { continue }
-            guard roster.admit(id) else {
-                report.failures.append(
-                    "device \(id): there are \(Limits.devices) devices already, the most there may be")
+            guard roster.register(id) else {
+                report.failures.append(roster.rejection(of: id).detail)
                 continue
             }
             context.directory.place(id, device, now: context.clock.now)

@@ -69,11 +69,19 @@ struct DeviceService: Sendable {
         }
     }
 
-    /// Gives each device that appears its child.
+    /// Gives each device that appears its child, and removes that of an evicted one.
     func superviseDiscovered(_ child: ChildContext) async throws {
-        try await discovery.run(child) { device in
+        try await discovery.run(child, directory: context.directory) { device in
+            guard context.directory[device] != nil else {
+                // A device may be evicted before it has got its child.
+                try? await supervisor.remove(device.rawValue, under: ["devices"])
+                return
+            }
             guard let spec = deviceChild(device) else { return }
-            try await supervisor.add(spec, under: ["devices"])
+            do throws(ChildRefusal) { try await supervisor.add(spec, under: ["devices"]) } catch {
+                // It may also return before it has lost it.
+                guard case .duplicate = error else { throw error }
+            }
         }
     }
 
@@ -86,7 +94,7 @@ struct DeviceService: Sendable {
             throw Rejection(.badName, "\(excerpt((name ?? "").utf8)) does not give a valid device name")
         }
         let id = roster.senders.device(for: named, identity: configured.isPattern ? identity : nil)
-        guard roster.admit(id, isAnnounced: configured.mqtt?.discovery != nil) else { throw roster.rejection(of: id) }
+        guard roster.admit(id) else { throw roster.rejection(of: id) }
         let (entry, isNew) = context.directory.findOrMake(id, configured, now: context.clock.now)
         if isNew { discovery.finds.offer(Discovery.Find(device: id, pattern: configured.id)) }
         guard entry.driver == configured.source.name else {

@@ -1,5 +1,6 @@
 import Devices
 import Environment
+import GatewayCore
 import GatewayLog
 import KeyValue
 import Logging
@@ -19,30 +20,38 @@ struct Discovery: Sendable {
 
     private let store: SavedStore
     let log: LimitedLog
-    /// Has room for all devices of a gateway, so that none is lost.
-    let finds = Mailbox<Find>(capacity: Limits.devices, overflow: .refuse)
+    /// The devices that have appeared, or were evicted. It has room for a flood of them, so that none is lost.
+    let finds = Mailbox<Find>(capacity: 2 * DeviceEviction.burst, overflow: .refuse)
 
     init(store: SavedStore, log: LimitedLog) {
         self.store = store
         self.log = log
     }
 
-    /// The supervised child. It adds and saves the devices in batches.
-    func run(_ context: ChildContext, place: @Sendable (DeviceID) async throws -> Void) async throws {
-        while let batch = try await finds.next(upTo: 256) {
-            context.heartbeat()
-            for find in batch {
-                log.line(
-                    .info, source: "discovery", burst: 20, "device \(find.device) appeared (\(find.pattern))")
+    /// The supervised child. It brings the tree and the store in line with the directory, in batches.
+    func run(_ context: ChildContext, directory: DeviceDirectory, place: @Sendable (DeviceID) async throws -> Void)
+        async throws
+    {
+        while let batch = try await finds.next(upTo: .max) {
+            // Saving comes first, as a stop skips the rest.
+            store.apply(
+                batch.map { find in
+                    directory[find.device] == nil
+                        ? .delete(.devices, key: find.device.rawValue)
+                        : .put(.devices, key: find.device.rawValue, value: Array(find.pattern.utf8))
+                })
+            for find in batch where !Task.isCancelled {
+                context.heartbeat()
                 try await place(find.device)
+                guard directory[find.device] != nil else { continue }
+                log.line(.info, source: "discovery", burst: 20, "device \(find.device) appeared (\(find.pattern))")
             }
-            store.apply(batch.map { .put(.devices, key: $0.device.rawValue, value: Array($0.pattern.utf8)) })
         }
     }
 
     /// The devices that earlier processes found, sorted by name.
     func remembered() -> [Find] {
-        store.scan(.devices).prefix(Limits.devices).compactMap { entry in
+        store.scan(.devices).compactMap { entry in
             DeviceID(validating: entry.key).map {
                 Find(device: $0, pattern: String(decoding: entry.value, as: UTF8.self))
             }

@@ -68,7 +68,8 @@ struct Assembly {
         supervisor = Supervisor(
             "covey", clock: clock, seed: .random(in: .min ... .max), events: { log.supervision($0) }, children: [])
         instruments = Instruments(brokers: configuration.brokers.map(\.name), sinks: configuration.uploads.map(\.name))
-        roster = DeviceRegistry(hasDerivedSeries: !configuration.monitoring.derived.isEmpty)
+        roster = DeviceRegistry(
+            sparePlaces: DeviceEviction.sparePlaces, hasDerivedSeries: !configuration.monitoring.derived.isEmpty)
         discovery = Discovery(store: storage.store, log: log)
         joined = JoinedSeeds(store: storage.store)
         peerLink = try configuration.cluster.map { [joined] cluster throws(GatewayError) in
@@ -284,15 +285,15 @@ struct Assembly {
 
     private func placeConfigured(in directory: DeviceDirectory) {
         for device in configuration.devices {
-            guard !device.isPattern, let id = DeviceID(validating: device.id), roster.admit(id) else { continue }
+            guard !device.isPattern, let id = DeviceID(validating: device.id), roster.register(id) else { continue }
             directory.place(id, device, now: clock.now)
         }
     }
 
     private func placeRemembered(in directory: DeviceDirectory) {
         roster.senders.restore(storage.store.get("senders", in: .identity) ?? [])
-        for find in discovery.remembered() {
-            guard let device = configuration.device(configuredAs: find.pattern), roster.admit(find.device) else {
+        for find in discovery.remembered() where roster.count < roster.limit + DeviceEviction.sparePlaces {
+            guard let device = configuration.device(configuredAs: find.pattern), roster.register(find.device) else {
                 continue
             }
             directory.place(find.device, device, now: clock.now)

@@ -9,7 +9,8 @@ extension Gateway {
     /// The supervision tree. Children start in this order, and stop in the reverse one.
     func children() -> [ChildSpec] {
         let backoff = ChildSpec.usualBackoff
-        let ofDevices = SupervisorPolicy(stopOrder: .together, maximumChildren: Limits.devices)
+        // Beside a full table, there are drivers with `{device}`, and evicted devices that still have their children.
+        let ofDevices = SupervisorPolicy(stopOrder: .together, maximumChildren: 4 * Limits.devices)
         let ofBrokers = SupervisorPolicy(stopOrder: .together, maximumChildren: Self.linkLimit)
         var children: [ChildSpec] = [
             ChildSpec("housekeeping", heartbeat: Heartbeat(deadline: .seconds(90))) { [self] in
@@ -53,6 +54,11 @@ extension Gateway {
             ChildSpec("discovery") { [self] in
                 async let _ = brokers.followAnnouncements(for: devices)
                 try await devices.superviseDiscovered($0)
+            },
+            .task("eviction") { [self] _ in
+                var task = EvictionTask(
+                    devices: devices, rules: rules.runner, quietSeries: values.quietSeries, reloadLock: reloadLock)
+                await task.run()
             },
             .supervisor("brokers", policy: ofBrokers) { self.brokers.children() },
             .supervisor("api") { self.makeBackend().children(manager: self.manager) },

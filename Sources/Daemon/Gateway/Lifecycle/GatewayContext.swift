@@ -18,6 +18,7 @@ final class GatewayContext: Sendable {
     let transport: HTTPTransport
     let publishers: Publishers
     let uploads = UploadActivities()
+    let evictedDevices = EvictedDevices()
     let clock: any Environment.Clock
     let startedAt: MonotonicInstant
     let log: LimitedLog

@@ -65,6 +65,7 @@ extension GatewayContext {
         session.site = configuration.backendName(at: broker.name)
         session.publicName = qualifiedName(of: session.gateway, site: session.site)
         session.peers = peers(at: broker.name)
+        session.wasEvicted = { [evictedDevices] in evictedDevices.contains($0) }
         session.ended = { [self] in await endedSeries { $0.entry.owner == nil || isShared($0.reading.series.device) } }
         if !isDuty { session.peers.refresh = { [peerValues] in await peerValues.refresh() } }
         return session

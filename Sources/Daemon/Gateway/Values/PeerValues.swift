@@ -42,6 +42,8 @@ final class PeerValues: Sendable {
 
     var values: ReportedValues { state.withLock { $0.values } }
 
+    func forget(_ devices: Set<DeviceID>, of owner: NodeID) { state.withLock { $0.values.remove(devices, of: owner) } }
+
     /// Asks the present gateways, and returns `true` if all have answered. Callers that wait together share one round.
     ///
     /// - Parameter absent: Gateways that the caller knows to be away, although they do not count as dead yet.
@@ -72,8 +74,9 @@ final class PeerValues: Sendable {
         guard let question = try? ValueQuestion(encoded: bytes) else { return nil }
         let (core, now) = await gateway.read { [clock] in ($0, clock.now) }
         let owners = core.owners(node: NodeID(high: 0, low: 0), name: name)
-        return ValueAnswer(to: question, from: core, owners: owners, at: ValueCursor(process: process, time: now))
-            .encoded
+        // After rows have moved, the pages may have skipped some. Another process id makes the peer ask for all.
+        let cursor = ValueCursor(process: process &+ core.latest.generation &+ core.copiedLatest.generation, time: now)
+        return ValueAnswer(to: question, from: core, owners: owners, at: cursor).encoded
     }
 
     private func ask(_ peers: Set<String>) async {

@@ -47,6 +47,10 @@ struct QuietSeries: Sendable {
         return copies.filter { $0.log != log || $0.offset.distance(to: end) > recalledReadings / 2 }
     }
 
+    func forget(_ entries: [LatestTable.Entry]) {
+        store.apply(entries.map { .delete(.latest, key: StoredReadingRecord(stored: $0.stored, owner: $0.owner).key) })
+    }
+
     /// The saved readings by the gateway that has stored them, which is `nil` for this one. Unreadable records are left
     /// out.
     func load() -> [NodeID?: [StoredReading]] {

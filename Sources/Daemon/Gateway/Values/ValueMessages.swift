@@ -64,7 +64,7 @@ extension ValueAnswer {
     init(to question: ValueQuestion, from core: GatewayCore, owners: LogOwners, at cursor: ValueCursor) {
         self.init(cursor: cursor)
         let since = question.since?.process == cursor.process ? question.since?.time : nil
-        // The tables only grow, so a later page may repeat a row, but skips none.
+        // Between evictions the tables only grow, so a later page may repeat a row, but skips none.
         for place in (0..<core.latest.count + core.copiedLatest.count).dropFirst(question.place) {
             guard entries.count < Self.entryLimit else {
                 next = place

@@ -81,7 +81,24 @@ package struct LatestTable: Sendable {
     /// The row of the last reading of this gateway.
     private var lastNoted: Int?
 
+    /// Increases whenever series change their places.
+    package private(set) var generation: UInt64 = 0
+
     package init() {}
+
+    /// Removes the series of these devices of one gateway, which is `nil` for this one.
+    mutating func remove(_ devices: Set<DeviceID>, of owner: NodeID?) {
+        var rest = LatestTable()
+        rest.generation = generation + 1
+        for (place, var row) in rows.enumerated() {
+            guard row.owner != owner || !devices.contains(row.stored.reading.series.device) else { continue }
+            row.successor = 0
+            rest.places[key(at: place)] = rest.rows.count
+            rest.rows.append(row)
+            rest.values += values[place * Self.length..<(place + 1) * Self.length]
+        }
+        self = rest
+    }
 
     mutating func note(_ stored: StoredReading, now: MonotonicInstant) {
         guard let place = expectedPlace(of: stored.reading.series) ?? place(of: stored) else { return }
@@ -142,7 +159,7 @@ package struct LatestTable: Sendable {
         places(matching: globs).map { entry(at: $0, values: values) }
     }
 
-    /// - Parameter place: Below ``count``. A series keeps its place.
+    /// - Parameter place: Below ``count``. A series keeps its place until the ``generation`` changes.
     package func entry(at place: Int, values: Int) -> Entry {
         let row = rows[place]
         return Entry(

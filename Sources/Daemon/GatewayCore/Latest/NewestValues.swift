@@ -56,6 +56,14 @@ extension GatewayCore {
         return ofSite.sorted { $0.key < $1.key }.map { value($1, isOfSite: true) } + others
     }
 
+    /// Removes the newest readings of devices. Their history stays.
+    ///
+    /// - Parameter owner: The gateway that has stored them; `nil` for this one.
+    mutating func forgetNewestReadings(of devices: Set<DeviceID>, storedBy owner: NodeID?) {
+        if owner == nil { latest.remove(devices, of: nil) } else { copiedLatest.remove(devices, of: owner) }
+        ends.remove(devices.subtracting((latest.all + copiedLatest.all).map(\.reading.series.device)))
+    }
+
     /// Adds a reading of an earlier process to the newest readings, unless this process has one of the same series.
     ///
     /// - Parameter owner: The gateway that has stored it, if the ring may no longer have its log.

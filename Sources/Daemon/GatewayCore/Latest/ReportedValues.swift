@@ -31,6 +31,11 @@ package struct ReportedValues: Sendable {
         }
     }
 
+    package mutating func remove(_ devices: Set<DeviceID>, of owner: NodeID) {
+        entries.removeAll { $0.owner == owner && devices.contains($0.stored.reading.series.device) }
+        places = Dictionary(uniqueKeysWithValues: entries.indices.map { (Key(entries[$0]), $0) })
+    }
+
     /// The newer of copy and report for each series and gateway, in no particular order.
     ///
     /// - Parameter values: How many of their last values the reports keep.

@@ -21,6 +21,8 @@ struct ValueEnds: Sendable {
         return true
     }
 
+    mutating func remove(_ devices: Set<DeviceID>) { stamps = stamps.filter { !devices.contains($0.key.device) } }
+
     /// The time of an end that is later than the reading; `nil` if there is none.
     func time(after reading: Reading, clock: ClockTable) -> UnixTime? {
         guard !stamps.isEmpty else { return nil }

@@ -50,6 +50,9 @@ package final class SenderNames: Sendable {
     /// A new sender that takes the name of one that has been silent for so long is its replacement.
     private static let replacementAfter = Duration.seconds(86_400)
 
+    /// A new device needs a place before it has made another one give way.
+    private static let limit: Int = 2 * Limits.devices
+
     private let state = Mutex(State())
 
     package init() {}
@@ -59,7 +62,7 @@ package final class SenderNames: Sendable {
         let isAmbiguous = state.withLock { state in
             if state.ambiguous.contains(id) { return true }
             let owner = state.owners[id]
-            guard owner != nil || state.owners.count + state.ambiguous.count < Limits.devices else { return false }
+            guard owner != nil || state.owners.count + state.ambiguous.count < Self.limit else { return false }
             let silence = owner?.heardAt.flatMap { heard in state.now.map { heard.duration(to: $0) } } ?? .zero
             if owner?.identity != identity { state.isUnsaved = true }
             guard let owner, owner.identity != identity, silence < Self.replacementAfter else {
@@ -86,6 +89,13 @@ package final class SenderNames: Sendable {
         }
     }
 
+    /// Frees the places of evicted devices. A name that has had several senders stays ambiguous.
+    package func forget(_ devices: Set<DeviceID>) {
+        state.withLock { state in
+            for device in devices where state.owners.removeValue(forKey: device) != nil { state.isUnsaved = true }
+        }
+    }
+
     /// `false` as long as no sender has had an identity.
     package var isInUse: Bool { state.withLock { !$0.owners.isEmpty || !$0.ambiguous.isEmpty } }
 
@@ -109,7 +119,7 @@ package final class SenderNames: Sendable {
     /// Damaged bytes are ignored: the names are learned again.
     package func restore(_ saved: [UInt8]) {
         state.withLock { state in
-            for member in (JSONValue(saved)?.members ?? []).prefix(Limits.devices) {
+            for member in (JSONValue(saved)?.members ?? []).prefix(Self.limit) {
                 guard let name = DeviceID(validating: member.name) else { continue }
                 if let identity = member.value.string {
                     state.owners[name] = (identity, nil)

@@ -3,8 +3,6 @@ import Model
 /// One configured device of a broker: its topics and its id.
 package struct TopicRoute: Hashable, Sendable {
     package let filter: TopicFilter
-    /// `true` if a device has announced it.
-    package var isAnnounced = false
     /// A fixed id, or a pattern with `{device}` that creates one device for each name in the messages.
     package let id: String
     package let naming: DeviceNaming

@@ -28,6 +28,8 @@ package struct TopicRouter: Sendable {
     private var exact: [String: [Int]] = [:]
     private var open = TopicTrie()
     private var cache = RoutingCache()
+    /// The ``DeviceRegistry/generation`` in which the cached devices were admitted.
+    private var generation: UInt64 = 0
 
     package init(routes: [TopicRoute], roster: DeviceRegistry) {
         self.routes = routes
@@ -50,6 +52,9 @@ package struct TopicRouter: Sendable {
     /// Finds the devices that get a message.
     package mutating func route(_ message: Message) -> Routing {
         let topic = message.topic
+        if case let present = roster.generation, exchange(&generation, with: present) != present {
+            cache = RoutingCache()
+        }
         var found = Found()
         if let known = cache[topic] {
             found = known
@@ -115,7 +120,7 @@ package struct TopicRouter: Sendable {
         }
         let device = roster.senders.device(for: named, identity: identity)
         if routing.targets.contains(where: { $0.device == device }) { return }
-        guard roster.admit(device, isAnnounced: routes[route].isAnnounced) else {
+        guard roster.admit(device) else {
             return routing.rejections.append(roster.rejection(of: device))
         }
         routing.targets.append(Target(device: device, route: route))

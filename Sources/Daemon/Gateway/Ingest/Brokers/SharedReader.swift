@@ -142,6 +142,8 @@ actor SharedReader {
                 gate.isOpen = broker.mayAcknowledge
                 scheduleWake()
                 for (message, decision) in zip(messages, admission.decisions) where decision == .standBy {
+                    // Only the list of devices shows these, and each returns with its next message.
+                    if elsewhere.count >= 2 * Limits.devices { elsewhere = [:] }
                     if let device = message.payload.device { elsewhere[device] = (message.route, message.topic) }
                 }
                 return admission

@@ -104,6 +104,7 @@ final class SiteSink: SessionSink {
             latest: { [self] series, _ in await latest(series) })
         session.site = context.configuration.backendName(at: broker.name)
         session.peers = context.peers(at: broker.name)
+        session.wasEvicted = { context.evictedDevices.contains($0) }
         session.ended = { await context.endedSeries(where: \.isOfSite) }
         return session
     }
@@ -137,6 +138,10 @@ final class SiteSink: SessionSink {
     /// The newest reading of each of the site's series, whichever gateway has stored it.
     private func latest(_ wanted: Set<Series>?) async -> [NativeBatch.Item] {
         let names = site.context.names
+        let evicted: EvictedDevices = site.context.evictedDevices
+        if wanted == nil, !evicted.isEmpty {
+            state.withLock { $0.relayed = $0.relayed.filter { !evicted.contains($0.key.device) } }
+        }
         var newest = state.withLock { $0.relayed }.filter { wanted?.contains($0.key) ?? true }
         for item in await site.context.latestOfSite(wanted)
         where newest[item.series].map({ $0.time < item.time }) ?? true {

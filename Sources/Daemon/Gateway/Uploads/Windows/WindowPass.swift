@@ -197,8 +197,9 @@ actor WindowPass {
     private func noteChanges(shownBy row: WindowRow) {
         let series = row.identity.series
         if let time = row.revisesFrom { revised.include(series, from: time) }
-        guard !row.isText, meanings.count < Limits.series || meanings[series] != nil,
-            let earlier = meanings.updateValue(row.meaning, forKey: series), let oldest,
+        // The series of devices that are long gone must not keep new ones out.
+        if meanings.count >= 2 * Limits.series { meanings = [:] }
+        guard !row.isText, let earlier = meanings.updateValue(row.meaning, forKey: series), let oldest,
             earlier.kind != row.meaning.kind || earlier.longestHold != row.meaning.longestHold
                 || earlier.rollover != row.meaning.rollover
         else { return }

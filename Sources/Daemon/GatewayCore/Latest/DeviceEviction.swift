@@ -1,0 +1,89 @@
+// Pure.
+package import Environment
+package import Model
+
+/// Chooses the devices that give way when a table of devices is full.
+///
+/// The device that has been silent longest goes first, unless it is protected. A device that still sends at its usual
+/// interval goes last, as a flood of new names would otherwise evict it between two of its messages.
+package struct DeviceEviction: Sendable {
+    /// When a device was last heard. Later cases are later times, so a wrong wall clock cannot evict a live device.
+    package enum LastHeard: Comparable, Sendable {
+        case never
+        case inEarlierRun(UnixTime)
+        case inThisRun(MonotonicInstant)
+    }
+
+    package struct Candidate: Sendable {
+        package let device: DeviceID
+        /// `false` if only its newest readings are left, as after its removal from the configuration.
+        package var isInTable: Bool
+        /// The number of its series that have a newest reading.
+        package var seriesCount: Int = 0
+        package var lastHeard: LastHeard = .never
+        package var isSendingRegularly: Bool = false
+
+        package init(_ device: DeviceID, isInTable: Bool) {
+            self.device = device
+            self.isInTable = isInTable
+        }
+
+        /// Takes the newest reading of one of the device's series into account.
+        package mutating func observe(_ entry: LatestTable.Entry, at now: Stamp) {
+            let time: UnixTime = entry.stored.reading.stamp.wall
+            lastHeard = max(lastHeard, entry.arrival.map(LastHeard.inThisRun) ?? .inEarlierRun(time))
+            guard let interval: UInt32 = entry.interval else { return }
+            // It may have missed two messages.
+            if now.wall.rawValue &- time.rawValue < 3 * Int64(interval) { isSendingRegularly = true }
+        }
+    }
+
+    package struct Plan: Sendable {
+        package var evicted: Set<DeviceID> = []
+        /// `false` if the table is full, and all its devices are protected.
+        package var canEvict: Bool = true
+    }
+
+    /// The new devices that may arrive between two evictions.
+    package static let sparePlaces: Int = Limits.devices / 2
+    /// The table also counts as full with this many series, so that those of the next message still have a place.
+    package static let seriesLimit: Int = Limits.series - Limits.readingsPerMessage
+    /// After this many evictions, there is one a minute. A sender that invents a name for each message must not keep
+    /// the processor and the card busy for ever.
+    package static let burst: Int = 8 * Limits.devices
+
+    private let deviceLimit: Int
+    private var budget: TokenBucket
+
+    package init(deviceLimit: Int = Limits.devices, burst: Int = DeviceEviction.burst) {
+        self.deviceLimit = deviceLimit
+        budget = TokenBucket(rate: 1.0 / 60, burst: Double(burst))
+    }
+
+    /// - Parameter isProtected: It is called only for devices whose turn has come.
+    package mutating func plan(
+        for candidates: [Candidate], seriesLimit: Int = DeviceEviction.seriesLimit, now: MonotonicInstant,
+        isProtected: (DeviceID) -> Bool
+    ) -> Plan {
+        var plan = Plan()
+        var devices: Int = candidates.count(where: \.isInTable)
+        var series: Int = candidates.reduce(0) { $0 + $1.seriesCount }
+        guard devices >= deviceLimit || series > seriesLimit else { return plan }
+        for candidate in candidates.sorted(by: Self.goesFirst) where !isProtected(candidate.device) {
+            let isFull: Bool = devices > deviceLimit || series > seriesLimit
+            // What is left of an evicted device returns from the ring at a start.
+            guard isFull || !candidate.isInTable else { return plan }
+            guard !candidate.isInTable || budget.take(1, now: now) else { return plan }
+            plan.evicted.insert(candidate.device)
+            series -= candidate.seriesCount
+            if candidate.isInTable { devices -= 1 }
+        }
+        plan.canEvict = devices < deviceLimit && series < Limits.series
+        return plan
+    }
+
+    private static func goesFirst(_ one: Candidate, _ other: Candidate) -> Bool {
+        guard one.isSendingRegularly == other.isSendingRegularly else { return other.isSendingRegularly }
+        return (one.lastHeard, one.device) < (other.lastHeard, other.device)
+    }
+}
