@@ -121,6 +121,7 @@ for run in range(RUNS):
         renewals.append(run + 1)
         until("the phone knows", lambda: phone.count("the certificate of the web UI expires", "covey web --renew") >= len(renewals))
         command("web", "--renew")
+        until("the fault ends", lambda: phone.count('"cleared"', "certificate-expiring") == len(renewals))
 
 assert renewals == [13, 26], renewals
 send("new", [{"n": "temperature", "u": "Cel", "v": -5}])
