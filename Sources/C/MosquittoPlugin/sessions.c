@@ -12,6 +12,7 @@
 #include <fcntl.h>
 #include <libgen.h>
 #include <limits.h>
+#include <malloc.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -210,14 +211,10 @@ static uint64_t file_size(const char *path) {
     return stat(path, &status) == 0 ? (uint64_t)status.st_size : 0;
 }
 
-// Returns the bytes of mosquitto's data and stack, including those in swap, or 0 if they are unknown.
+// Returns the bytes that mosquitto has allocated.
 static uint64_t memory_size(void) {
-    FILE *file = fopen("/proc/self/statm", "re");
-    if (!file) return 0;
-    uint64_t pages = 0;
-    if (fscanf(file, "%*s %*s %*s %*s %*s %" SCNu64, &pages) != 1) pages = 0;
-    fclose(file);
-    return pages * (uint64_t)sysconf(_SC_PAGESIZE);
+    const struct mallinfo2 heap = mallinfo2();
+    return heap.uordblks + heap.hblkhd;
 }
 
 // mosquitto 2.0 ignores some write errors, and then replaces its database with an incomplete one.

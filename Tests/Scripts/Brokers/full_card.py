@@ -15,6 +15,12 @@ card, passwords, topics = folder / "card", folder / "passwords", folder / "topic
 filler = card / "filler"
 
 
+def fill_card(free_bytes):
+    status = os.statvfs(card)
+    with filler.open("wb") as file:
+        os.posix_fallocate(file.fileno(), 0, status.f_bavail * status.f_frsize - free_bytes)
+
+
 class Broker(Mosquitto):
     """Its database has the session of an absent gateway, with the message `early`."""
 
@@ -41,9 +47,7 @@ class Broker(Mosquitto):
 
     def queue_on_full_card(self, payloads, free_bytes=0):
         """Returns when the save was due."""
-        status = os.statvfs(card)
-        with filler.open("wb") as file:
-            os.posix_fallocate(file.fileno(), 0, status.f_bavail * status.f_frsize - free_bytes)
+        fill_card(free_bytes)
         saved = self.database.read_bytes()
         for payload in payloads:
             self.client.publish("meter", payload, qos=1)
@@ -84,13 +88,22 @@ def the_save_follows_when_there_is_space(broker):
     assert broker.resume().sync() == ["early", "late"]
 
 
+def a_small_database_is_saved_on_a_nearly_full_card(broker):
+    fill_card(free_bytes=1 << 20)
+    broker.client.publish("meter", "late", qos=1)
+    broker.wait_until_saved("late")
+
+
 assert ctypes.CDLL(None).unshare(CLONE_NEWNS) == 0, "only root can mount a small file system"
 subprocess.run(["mount", "--make-rprivate", "/"], check=True)
 passwords.write_text(":".join(LOGIN) + "\n")
 subprocess.run(["mosquitto_passwd", "-U", passwords], check=True, capture_output=True)
 topics.write_text("topic write meter\nuser gateway\ntopic read meter\ntopic read $SYS/covey/stamps\n")
 card.mkdir()
-for check in [a_power_cut_keeps_the_database_and_reports_the_rest, a_stop_reports_a_queue_that_did_not_fit, the_save_follows_when_there_is_space]:
+for check in [
+    a_power_cut_keeps_the_database_and_reports_the_rest, a_stop_reports_a_queue_that_did_not_fit, the_save_follows_when_there_is_space,
+    a_small_database_is_saved_on_a_nearly_full_card,
+]:
     subprocess.run(["mount", "-t", "tmpfs", "-o", "size=32m", "card", card], check=True)
     try:
         check(Broker())
