@@ -76,6 +76,8 @@ package enum InstanceLockError: Error, Hashable, Sendable, CustomStringConvertib
         switch self {
         case .held(let directory, let process):
             "another gateway (process \(process)) uses \(directory): stop it, or give this one a data_dir of its own"
+        case .system(let error) where error.number == EACCES:
+            "\(error); give the data directory and its files to the gateway's user with sudo chown -R"
         case .system(let error): error.description
         }
     }

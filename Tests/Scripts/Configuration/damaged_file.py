@@ -57,4 +57,13 @@ for data_dir in ["service", "ssd"]:
 settings.write_text("\0" * len(valid))
 gateway.start()
 assert "ssd/last-configuration.toml" in conditions(gateway)["configuration-refused"], conditions(gateway)
+
+# The folder has moved, and the same edit has a mistake.
+gateway.stop()
+(folder / "ssd").rename(folder / "larger")
+settings.write_text(valid.replace('gateway = { name = "north", data_dir = "north", clock = "always" }', '[gateway]\ndata_dir = "larger"\nhodl = 1\n'))
+os.environ["RUNTIME_DIRECTORY"] = str(folder)
+(folder / "start-refused").touch()
+gateway.start()
+assert "hodl" in conditions(gateway)["configuration-refused"], conditions(gateway)
 print("passed")

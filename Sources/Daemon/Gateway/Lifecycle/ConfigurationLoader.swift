@@ -93,13 +93,15 @@ package struct ConfigurationLoader: Sendable {
         return nil
     }
 
-    /// The folders that may have the copy. Without a record of the data directory, the rest of the file may name it.
+    /// The folders that may have the copy. The rest of the file may still name the data directory, or its new place.
     private var copyFolders: [String] {
-        if let recorded: String = try? File.readText(recordPath, limit: 4096), !recorded.isEmpty { return [recorded] }
         let text: String = (try? File.readText(path, limit: Self.sizeLimit)) ?? ""
         let named: String? = text.split(separator: "\n").first { $0.drop { $0 == " " }.hasPrefix("data_dir") }?
             .split(separator: "\"").dropFirst().first.map(String.init)
-        return [named, Self.serviceFolder ?? Self.defaultFolder].compactMap(\.self)
+        let recorded: String = (try? File.readText(recordPath, limit: 4096)) ?? ""
+        let folders: [String?] =
+            recorded.isEmpty ? [named, Self.serviceFolder ?? Self.defaultFolder] : [recorded, named]
+        return folders.compactMap(\.self)
     }
 
     private static let defaultFolder: String = "/var/lib/covey"
