@@ -97,6 +97,19 @@ import Testing
         #expect(try [".7", ".8", ""].map { try lines(path + $0)[0] } == [json(3), json(4), json(5)])
     }
 
+    @Test func `a new limit keeps the newest files, even if they have low numbers`() async throws {
+        let path = folder + "/out.jsonl"
+        for (number, time) in [(1, 300.0), (2, 100), (3, 200)] {
+            let date = Date(timeIntervalSince1970: time)
+            try Data("old\n".utf8).write(to: URL(fileURLWithPath: "\(path).\(number)"))
+            try FileManager.default.setAttributes([.modificationDate: date], ofItemAtPath: "\(path).\(number)")
+        }
+        let sink = FileSink(path: path, keptFiles: 1)
+        #expect(await sink.send(batch(0)) == .accepted)
+        await sink.close()
+        #expect(try FileManager.default.contentsOfDirectory(atPath: folder).sorted() == ["out.jsonl", "out.jsonl.1"])
+    }
+
     @Test func aMovedFileIsCreatedAgain() async throws {
         let path = folder + "/out.jsonl"
         let sink = FileSink(path: path)

@@ -21,6 +21,7 @@ struct LineFile: ~Copyable {
     private var descriptor: CInt?
     private var size: Int64 = 0
     private var nextNumber = 1
+    private var lastRotated: Int?
 
     /// In a directory, the file `readings.jsonl` is used.
     init(path: String, rotateAt: Int64, keptFiles: Int?) {
@@ -83,9 +84,16 @@ struct LineFile: ~Copyable {
         }.sorted()
     }
 
+    /// Numbers do not show the order, as they are used again while there is no limit. The file that was just rotated
+    /// is the newest, whatever the clock says.
     private func deleteSurplusFiles() throws(FileFailure) {
         guard let keptFiles else { return }
-        for number in rotatedNumbers.dropLast(keptFiles) {
+        func age(_ number: Int) -> (seconds: Int, nanoseconds: Int, number: Int) {
+            var status = stat()
+            guard number != lastRotated, stat("\(path).\(number)", &status) == 0 else { return (.max, 0, number) }
+            return (status.st_mtim.tv_sec, status.st_mtim.tv_nsec, number)
+        }
+        for (_, _, number) in rotatedNumbers.map(age).sorted(by: <).dropLast(keptFiles) {
             guard unlink("\(path).\(number)") == 0 else { throw FileFailure("delete", "\(path).\(number)") }
         }
     }
@@ -114,10 +122,11 @@ struct LineFile: ~Copyable {
 
     private mutating func rotate() throws(FileFailure) {
         close()
-        // The number of a deleted file would make the newest file look like the oldest.
+        // A reader may expect rising numbers, so those of deleted files are not used again.
         if keptFiles != nil { nextNumber = (rotatedNumbers.last ?? 0) + 1 }
         while access("\(path).\(nextNumber)", F_OK) == 0 { nextNumber += 1 }
         guard rename(path, "\(path).\(nextNumber)") == 0 else { throw FileFailure("rename", path) }
+        lastRotated = nextNumber
         try syncDirectory()
     }
 
