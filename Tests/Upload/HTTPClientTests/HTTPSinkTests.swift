@@ -211,7 +211,7 @@ import Testing
         #expect(message("https://h/") { $0.certFile = "/tmp/a" }.contains("belong together"))
         #expect(message("https://h/") { $0.caFile = "/no/such/ca.pem" }.contains("cannot read /no/such/ca.pem"))
         #expect(message("http://h/") { $0.caFile = "/no/such/ca.pem" }.contains("need an https"))
-        #expect(message("http://h/") { $0.tokenFile = "/no/such/token" }.contains("cannot read /no/such/token"))
+        #expect(message("http://h/") { $0.tokenFile = "/no/such/token" }.contains("a password or token file"))
         #expect(message("http://h/") { $0.headers = [.init(name: "a b", value: "c")] }.contains("not a header name"))
         #expect(message("http://h/") { $0.headers = [.init(name: "a", value: "c\r\nd")] }.contains("control character"))
         #expect(message("http://h/").isEmpty)
