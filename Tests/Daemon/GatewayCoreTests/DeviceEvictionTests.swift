@@ -32,20 +32,22 @@ struct DeviceEvictionTests {
     }
 
     @Test func `only a full table evicts, and the longest silent device first`() {
-        #expect([5, 4, 3, 1].map { plan(table, limit: $0) } == ["", "", "a", "abc"])
+        #expect([5, 4, 3].map { plan(table, limit: $0) } == ["", "", "a"])
         #expect(plan(table, limit: 5, series: 2) == "ab")
     }
 
     @Test func `a protected device stays, and a full table of them is stuck`() {
-        #expect(plan(table, limit: 3, protected: ["a"]) == "b")
-        #expect(plan(table, limit: 3, protected: ["a", "b", "c"]) == "d stuck")
+        #expect(plan(table, limit: 3, protected: ["a"]) == "b stuck")
         #expect(plan(table, limit: 5, protected: ["a", "b", "c", "d"]) == "")
     }
 
-    @Test func `a device that sends regularly outlasts newer ones`() {
+    @Test func `a device in use stays, unless it is retired`() {
         var table = table
+        #expect(plan(table, limit: 1) == "ab stuck")
         table[3].isSendingRegularly = true
-        #expect(plan(table, limit: 1) == "bcd")
+        #expect(plan(table, limit: 1) == "b stuck")
+        table[0].isRetired = true
+        #expect(plan(table, limit: 1) == "bd stuck")
     }
 
     @Test func `old readings without a device go once the table is full`() {
@@ -55,10 +57,10 @@ struct DeviceEvictionTests {
     }
 
     @Test func `after a burst there is one eviction a minute`() {
-        var eviction = DeviceEviction(deviceLimit: 1, burst: 2)
+        var eviction = DeviceEviction(deviceLimit: 1, burst: 1)
         let counts = [0, 30, 61].map { seconds in
             eviction.plan(for: table, now: start.advanced(by: .seconds(seconds))) { _ in false }.evicted.count
         }
-        #expect(counts == [2, 0, 1])
+        #expect(counts == [1, 0, 1])
     }
 }

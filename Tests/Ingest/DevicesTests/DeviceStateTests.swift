@@ -53,6 +53,9 @@ struct DeviceStateTests {
         #expect(!roster.admit(DeviceID("late")))
         roster.canEvict = true
         #expect(roster.admit(DeviceID("late")) && !roster.admit(DeviceID("later")))
+        roster.remove(DeviceID("car-0"))
+        roster.canEvict = false
+        #expect(roster.admit(DeviceID("car-0")), "an evicted device may return")
         #expect(roster.register(DeviceID("tank")))
     }
 

@@ -24,11 +24,20 @@ DEVICES = f"""{broker.toml}shared = false
     name = "frost"
     series = "room-*/temperature"
     below = 0
+    [[alarm]]
+    name = "flood"
+    series = "room-sump/leak"
+    above = 0
+    [[alarm]]
+    name = "empty"
+    series = "room-*/level"
+    below = 10
     [[upload]]
     name = "home"
     sink = "homeassistant"
     only = ["*00000?/*"]
     {phone.toml}"""
+broker.client.publish("rooms/tank", '{"level": 50}', qos=1, retain=True)
 DOOR = '[[alarm]]\nname = "door"\nseries = "room-shed/open"\nabove = 5\n'
 north, south = boards = [
     Gateway(name, f'[cluster]\nlisten = "127.0.0.1:{port}"\nseeds = ["127.0.0.1:{ports[0]}"]\n[site]\n{more}')
@@ -48,6 +57,7 @@ def has(board, text):
 
 send("cellar", temperature=8)
 send("shed", open=0)
+send("sump", battery=90)
 send("attic", humidity=40)
 send_cars(broker.client, range(1))
 until("the first car is published", lambda: retained.containing("covey/north/radio") and len(retained.containing("000000")) > 6)
@@ -56,7 +66,7 @@ first_car = next(name for name in device_ids(north) if name.startswith("radio"))
 send_cars(broker.client, range(1, 4200))
 until("the table has its size", lambda: has(north, "004199") and len(device_ids(north)) == LIMIT)
 rooms = {name for name in device_ids(north) if name.startswith("room")}
-assert rooms == {"room-cellar", "room-shed"}, rooms
+assert rooms == {"room-cellar", "room-shed", "room-sump", "room-tank"}, rooms
 until("their values and topics are gone", lambda: not any(has(board, "room-attic") for board in boards) and not retained.containing("000000"))
 assert readings(north, f"{first_car}/*") and "device-limit" not in conditions(north), conditions(north)
 
@@ -64,6 +74,7 @@ send("new", temperature=-5)
 phone.wait_for("frost", "room-new")
 send("attic", humidity=41)
 until("the attic has returned", lambda: "room-attic" in device_ids(north) and retained.containing("room-attic"))
+until("it is saved", lambda: '"room-attic"' in json.dumps(north.get("/v1/status")["tree"]))
 north.stop()
 north.start()
 until("a restart changes nothing", lambda: len(device_ids(north)) == LIMIT and not has(north, first_car))

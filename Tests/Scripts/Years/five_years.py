@@ -128,5 +128,5 @@ send("new", [{"n": "temperature", "u": "Cel", "v": -5}])
 phone.wait_for('"frost"', "house-new")
 assert first_month() == tables and latest(gateway)["house-two/temperature"][0] == 9
 assert gateway.get("/v1/status")["health"] == "ok", conditions(gateway)
-assert [json.loads(line) for line in gateway.request("GET", "/v1/query?glob=*000000/*&every=1d") if b'"t"' in line], "the first car has lost its history"
+assert b'"t"' in gateway.request("GET", "/v1/query?glob=*000000/*&every=1d").read(), "the first car has lost its history"
 print("passed")

@@ -44,10 +44,18 @@ extension RuleSet {
         alarms.map(\.rule).filter { !$0.switchesDevice && $0.watches(device, series: known) }.map(\.name)
     }
 
-    /// Returns `true` for each series that some rule reads.
-    package var watchTest: (Series) -> Bool {
-        let inputs: Set<String> = Set(inputs)
-        return { series in inputs.contains(series.description) || alarms.contains { $0.rule.matches(series) } }
+    /// Returns a test for the devices that a rule names, or of whose series a rule reads one.
+    package var watchTest: (DeviceID, _ series: [Series]) -> Bool {
+        let inputs: [String] = inputs
+        return { device, series in
+            let prefix: String = device.rawValue + "/"
+            if inputs.contains(where: { $0.hasPrefix(prefix) }) { return true }
+            return alarms.map(\.rule).contains { rule in
+                // A leak sensor may have sent only the state of its battery so far.
+                let isNamed: Bool = (rule.series.pattern + "/").hasPrefix(prefix) && !rule.retirements.contains(device)
+                return isNamed || series.contains(where: rule.matches)
+            }
+        }
     }
 
     /// The names of the series that controls, derived series and comparisons read.

@@ -82,7 +82,7 @@ struct EvictionTask {
         for entry in entries {
             if let arrival = entry.arrival { context.evictedDevices.noteReading(of: entry.device, at: arrival) }
         }
-        let isProtected: (DeviceID) -> Bool = await protection(Dictionary(grouping: entries, by: \.device))
+        let isProtected: (DeviceID) -> Bool = await protection(entries)
 
         let candidates: [Candidate] = await ownCandidates(ids, entries)
         let plan = eviction.plan(for: candidates, now: context.clock.now, isProtected: isProtected)
@@ -117,6 +117,7 @@ struct EvictionTask {
         var candidates: [DeviceID: Candidate] = [:]
         for id in ids {
             var candidate = Candidate(id, isInTable: true)
+            candidate.isRetired = context.sharedCatalogue.retirements.contains(id)
             let health: DeviceHealth? = await context.directory[id]?.device.health
             let signs: [MonotonicInstant] = [health?.activeAt, health?.activeOnPeerAt].compactMap(\.self)
             if let last: MonotonicInstant = signs.max() ?? admissions[id] { candidate.lastHeard = .inThisRun(last) }
@@ -141,11 +142,14 @@ struct EvictionTask {
     }
 
     /// Returns a test for the devices that must stay: configured ones, and those that a rule of any gateway watches.
-    private func protection(_ entries: [DeviceID: Entries]) async -> (DeviceID) -> Bool {
+    private func protection(_ entries: Entries) async -> (DeviceID) -> Bool {
         let configuration: GatewayConfiguration = context.live.adjusted
         var ruleSet: RuleSet = configuration.ruleSet
         ruleSet.adopt(context.catalogue)
-        let isRead: (Series) -> Bool = ruleSet.watchTest
+        let isWatched: (DeviceID, [Series]) -> Bool = ruleSet.watchTest
+        var series: [DeviceID: [Series]] = Dictionary(grouping: entries.map(\.stored.reading.series), by: \.device)
+        // These need not be stored yet.
+        for (id, entry) in context.directory.all { series[id, default: []] += await entry.device.series }
         let isReadByPeer: @Sendable (Series) -> Bool = await rules.engine.watchTestOfPeers
         let retirements: Retirements = context.sharedCatalogue.retirements
         let configured: [DeviceID] = configuration.devices.compactMap { element in
@@ -154,9 +158,8 @@ struct EvictionTask {
         let fixed: Set<DeviceID> = Set(configured + DeviceID.reserved(hasDerivedSeries: true))
         return { device in
             guard !fixed.contains(device) else { return true }
-            return (entries[device] ?? []).lazy.map(\.stored.reading.series).contains { series in
-                isRead(series) || !retirements.contains(device) && isReadByPeer(series)
-            }
+            let known: [Series] = series[device] ?? []
+            return isWatched(device, known) || !retirements.contains(device) && known.contains(where: isReadByPeer)
         }
     }
 

@@ -4,8 +4,9 @@ package import Model
 
 /// Chooses the devices that give way when a table of devices is full.
 ///
-/// The device that has been silent longest goes first, unless it is protected. A device that still sends at its usual
-/// interval goes last, as a flood of new names would otherwise evict it between two of its messages.
+/// The device that has been silent longest goes first, unless it is protected or in use. A device is in use if it still
+/// sends at its usual interval, or belongs to the half of the table that was heard last. Otherwise a flood of new
+/// names, or a table of protected devices that are long gone, would evict the live ones.
 package struct DeviceEviction: Sendable {
     /// When a device was last heard. Later cases are later times, so a wrong wall clock cannot evict a live device.
     package enum LastHeard: Comparable, Sendable {
@@ -22,6 +23,8 @@ package struct DeviceEviction: Sendable {
         package var seriesCount: Int = 0
         package var lastHeard: LastHeard = .never
         package var isSendingRegularly: Bool = false
+        /// A retired device is never in use.
+        package var isRetired: Bool = false
 
         package init(_ device: DeviceID, isInTable: Bool) {
             self.device = device
@@ -40,7 +43,7 @@ package struct DeviceEviction: Sendable {
 
     package struct Plan: Sendable {
         package var evicted: Set<DeviceID> = []
-        /// `false` if the table is full, and all its devices are protected.
+        /// `false` if the table is full, and none of its devices can give way.
         package var canEvict: Bool = true
     }
 
@@ -69,7 +72,10 @@ package struct DeviceEviction: Sendable {
         var devices: Int = candidates.count(where: \.isInTable)
         var series: Int = candidates.reduce(0) { $0 + $1.seriesCount }
         guard devices >= deviceLimit || series > seriesLimit else { return plan }
-        for candidate in candidates.sorted(by: Self.goesFirst) where !isProtected(candidate.device) {
+        let oldestFirst: [Candidate] = candidates.sorted { ($0.lastHeard, $0.device) < ($1.lastHeard, $1.device) }
+        for (place, candidate) in oldestFirst.enumerated() {
+            let isInUse: Bool = candidate.isSendingRegularly || place >= candidates.count / 2
+            guard candidate.isRetired || !isInUse, !isProtected(candidate.device) else { continue }
             let isFull: Bool = devices > deviceLimit || series > seriesLimit
             // What is left of an evicted device returns from the ring at a start.
             guard isFull || !candidate.isInTable else { return plan }
@@ -80,10 +86,5 @@ package struct DeviceEviction: Sendable {
         }
         plan.canEvict = devices < deviceLimit && series < Limits.series
         return plan
-    }
-
-    private static func goesFirst(_ one: Candidate, _ other: Candidate) -> Bool {
-        guard one.isSendingRegularly == other.isSendingRegularly else { return other.isSendingRegularly }
-        return (one.lastHeard, one.device) < (other.lastHeard, other.device)
     }
 }

@@ -106,5 +106,8 @@ package actor Device {
     /// See ``DeviceState/traits``.
     package var traits: [String: SeriesTraits] { state.traits }
 
+    /// The series that it has had since the start, also those with only a retained value.
+    package var series: [Series] { state.allSeries + state.retainedReadings.map(\.series) }
+
     package var status: DeviceStatus { state.status }
 }

@@ -647,6 +647,7 @@ package struct DeviceState: Sendable {
     }
 
     package var seriesCount: Int { series.slots.count }
+    var allSeries: [Series] { series.slots.map(\.series) }
 
     package var status: DeviceStatus {
         DeviceStatus(

@@ -10,6 +10,8 @@ package final class DeviceRegistry: Sendable {
     private struct State {
         var known: Set<DeviceID> = []
         var newcomers: Set<DeviceID> = []
+        /// The latest devices that were removed. They may use the spare places even while nothing can be evicted.
+        var former: Set<DeviceID> = []
         var canEvict: Bool = true
     }
 
@@ -35,7 +37,7 @@ package final class DeviceRegistry: Sendable {
     package func admit(_ id: DeviceID) -> Bool {
         state.withLock { state in
             if state.known.contains(id) { return true }
-            let places: Int = state.canEvict ? limit + sparePlaces : limit
+            let places: Int = state.canEvict || state.former.contains(id) ? limit + sparePlaces : limit
             guard state.known.count < places, !reserved.contains(id) else { return false }
             state.known.insert(id)
             state.newcomers.insert(id)
@@ -54,7 +56,7 @@ package final class DeviceRegistry: Sendable {
     /// Returns the devices that were admitted since the last call.
     package func drainNewcomers() -> Set<DeviceID> { state.withLock { exchange(&$0.newcomers, with: []) } }
 
-    /// It is `false` while the table is full and no device can give way. The spare places are then closed.
+    /// It is `false` while the table is full and no device can give way. New devices then get no spare place.
     package var canEvict: Bool {
         get { state.withLock { $0.canEvict } }
         set { state.withLock { $0.canEvict = newValue } }
@@ -73,6 +75,8 @@ package final class DeviceRegistry: Sendable {
         state.withLock { state in
             state.known.remove(id)
             state.newcomers.remove(id)
+            if state.former.count >= 2 * limit { state.former = [] }
+            state.former.insert(id)
         }
         removals.add(1, ordering: .releasing)
     }
