@@ -75,6 +75,8 @@ struct sessions {
     uint64_t save_requested_at;
     // The last save that was due found too little free space.
     bool is_save_postponed;
+    // The memory of the plugin's own tables.
+    size_t plugin_bytes;
     uint64_t next_settings_check;
     // The length of a restored queue is unknown. Without this, each start would add as much again.
     bool was_database_full;
@@ -211,19 +213,20 @@ static uint64_t file_size(const char *path) {
     return stat(path, &status) == 0 ? (uint64_t)status.st_size : 0;
 }
 
-// Returns the bytes that mosquitto has allocated.
-static uint64_t memory_size(void) {
+// Returns the bytes that mosquitto has allocated, without those of the plugin.
+static uint64_t memory_size(const struct sessions *sessions) {
     const struct mallinfo2 heap = mallinfo2();
-    return heap.uordblks + heap.hblkhd;
+    const uint64_t all = heap.uordblks + heap.hblkhd;
+    return all > sessions->plugin_bytes ? all - sessions->plugin_bytes : 0;
 }
 
 // mosquitto 2.0 ignores some write errors, and then replaces its database with an incomplete one.
 // The size of the new database is unknown, but its contents take more space in memory than in the file.
-static bool has_space_to_save(const struct options *options) {
+static bool has_space_to_save(const struct sessions *sessions) {
     char path[PATH_MAX];
-    memcpy(path, options->database, sizeof path);
+    memcpy(path, sessions->options.database, sizeof path);
     struct statvfs status;
-    return statvfs(dirname(path), &status) != 0 || (uint64_t)status.f_bavail * status.f_frsize > memory_size();
+    return statvfs(dirname(path), &status) != 0 || (uint64_t)status.f_bavail * status.f_frsize > memory_size(sessions);
 }
 
 // mosquitto syncs the new database, but not its name.
@@ -267,7 +270,7 @@ static void finish_message(struct sessions *sessions, uint64_t now) {
 
 static void request_save(struct sessions *sessions, uint64_t now) {
     const bool was_postponed = sessions->is_save_postponed;
-    sessions->is_save_postponed = !has_space_to_save(&sessions->options);
+    sessions->is_save_postponed = !has_space_to_save(sessions);
     if (sessions->is_save_postponed) {
         if (!was_postponed) {
             mosquitto_log_printf(MOSQ_LOG_WARNING, "covey: not enough free space to save %s; free some space", sessions->options.database);
@@ -326,7 +329,8 @@ static void read_option(struct options *options, const char *key, const char *va
     if (strcmp(key, "max_queued_bytes") == 0) options->broker_limit.bytes = strtoull(value, NULL, 10);
 }
 
-struct sessions *covey_sessions_start(mosquitto_plugin_id_t *identifier, const struct mosquitto_opt *given, int option_count) {
+struct sessions *covey_sessions_start(mosquitto_plugin_id_t *identifier, const struct mosquitto_opt *given, int option_count,
+                                      size_t plugin_bytes) {
     struct options options = {0};
     for (int index = 0; index < option_count; index++) read_option(&options, given[index].key, given[index].value);
     const bool has_functions = mosquitto_client_address && mosquitto_client_clean_session && mosquitto_client_id &&
@@ -334,6 +338,7 @@ struct sessions *covey_sessions_start(mosquitto_plugin_id_t *identifier, const s
     if (!has_functions || file_size(options.settings) == 0 || lacks_access_files(options.settings)) return NULL;
     struct sessions *sessions = calloc(1, sizeof *sessions);
     if (!sessions) return NULL;
+    sessions->plugin_bytes = plugin_bytes;
     sessions->identifier = identifier;
     sessions->options = options;
     read_loss_mark(&sessions->loss, options.database);
@@ -351,7 +356,7 @@ void covey_sessions_stop(struct sessions *sessions) {
     if (!sessions) return;
     finish_message(sessions, uptime_milliseconds());
     // mosquitto saves when it stops, but that may fail on a full card.
-    if (has_space_to_save(&sessions->options)) sessions->loss.since[LOSS_UNSAVED] = 0;
+    if (has_space_to_save(sessions)) sessions->loss.since[LOSS_UNSAVED] = 0;
     if (write_loss_mark(&sessions->loss)) sync_folder(&sessions->options);
     for (size_t index = 0; index < sizeof callbacks / sizeof *callbacks; index++) {
         mosquitto_callback_unregister(sessions->identifier, callbacks[index].event, callbacks[index].function, NULL);

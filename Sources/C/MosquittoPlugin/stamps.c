@@ -151,7 +151,7 @@ int mosquitto_plugin_init(mosquitto_plugin_id_t *identifier, void **user_data, s
     struct plugin *plugin = calloc(1, sizeof *plugin);
     if (!plugin) return MOSQ_ERR_SUCCESS;
     plugin->identifier = identifier;
-    plugin->sessions = covey_sessions_start(identifier, options, option_count);
+    plugin->sessions = covey_sessions_start(identifier, options, option_count, sizeof *plugin);
     *user_data = plugin;
     // The registration fails if the configuration names the plugin twice.
     if (!identify(plugin) || mosquitto_callback_register(identifier, MOSQ_EVT_MESSAGE, stamp_message, NULL, plugin)) return MOSQ_ERR_SUCCESS;
