@@ -20,7 +20,7 @@ SYSTEM_TARGETS = re.findall(r"\w+", re.search(r"let systemTests = \[(.*?)\]", (T
 SPLIT = ["SimulatorTests", "LongSimulationTests"]
 LONG = """
     LongSimulationTests CoveyNetworkTests.RandomTroubleTests CoveyNetworkTests.StarvedTests CoveyProcessTests.PortFloodTests LongStorage
-    Years
+    Years Devices.full_table
     """.split()
 # `make drill` runs it without the runner, as it takes longer than a job may.
 DRILL = "SiteProcessTests.DrillTests"

@@ -36,7 +36,12 @@ def reload(gateway):
 
 
 def device_ids(gateway):
-    return {found["id"] for found in gateway.get("/v1/devices")}
+    """A busy gateway may refuse to list thousands of devices in time."""
+    def answer():
+        response = gateway.request("GET", "/v1/devices")
+        return response.status == 200 and response.read()
+
+    return {found["id"] for found in json.loads(until("it lists its devices", answer))}
 
 
 def send_cars(client, numbers):
