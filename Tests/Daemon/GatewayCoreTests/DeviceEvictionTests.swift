@@ -50,6 +50,12 @@ struct DeviceEvictionTests {
         #expect(plan(table, limit: 1) == "bd stuck")
     }
 
+    @Test func `a device that has sent several readings today outlasts names that were heard once`() {
+        var table = table
+        table[3].hasRepeatedLately = true
+        #expect(plan(table, limit: 3) == "b")
+    }
+
     @Test func `old readings without a device go once the table is full`() {
         let rest = [device("x", .never, isInTable: false), device("z", .inThisRun(start), isInTable: false)]
         #expect(plan(table + rest, limit: 5) == "")

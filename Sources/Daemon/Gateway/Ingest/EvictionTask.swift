@@ -78,7 +78,7 @@ struct EvictionTask {
         let ids: Set<DeviceID> = Set(roster.ids).union(context.directory.all.map(\.id))
         noteAdmissions()
         admissions = admissions.filter { ids.contains($0.key) }
-        let entries: Entries = context.entries(of: await context.core.read { $0 }, matching: [])
+        let entries: Entries = context.entries(of: await context.core.read { $0 }, matching: [], values: 2)
         for entry in entries {
             if let arrival = entry.arrival { context.evictedDevices.noteReading(of: entry.device, at: arrival) }
         }

@@ -5,8 +5,9 @@ package import Model
 /// Chooses the devices that give way when a table of devices is full.
 ///
 /// The device that has been silent longest goes first, unless it is protected or in use. A device is in use if it still
-/// sends at its usual interval, or belongs to the half of the table that was heard last. Otherwise a flood of new
-/// names, or a table of protected devices that are long gone, would evict the live ones.
+/// sends at its usual interval, or belongs to the half of the table that was heard last. Otherwise a table of
+/// protected devices that are long gone would evict the live ones. Of the others, a device that has sent several
+/// readings of a series and was heard within a day goes last, so that a flood of new names does not evict it.
 package struct DeviceEviction: Sendable {
     /// When a device was last heard. Later cases are later times, so a wrong wall clock cannot evict a live device.
     package enum LastHeard: Comparable, Sendable {
@@ -23,6 +24,7 @@ package struct DeviceEviction: Sendable {
         package var seriesCount: Int = 0
         package var lastHeard: LastHeard = .never
         package var isSendingRegularly: Bool = false
+        package var hasRepeatedLately: Bool = false
         /// A retired device is never in use.
         package var isRetired: Bool = false
 
@@ -31,13 +33,16 @@ package struct DeviceEviction: Sendable {
             self.isInTable = isInTable
         }
 
-        /// Takes the newest reading of one of the device's series into account.
+        /// Takes the newest reading of one of the device's series into account, with two of its last values.
         package mutating func observe(_ entry: LatestTable.Entry, at now: Stamp) {
             let time: UnixTime = entry.stored.reading.stamp.wall
             lastHeard = max(lastHeard, entry.arrival.map(LastHeard.inThisRun) ?? .inEarlierRun(time))
-            guard let interval: UInt32 = entry.interval else { return }
+            let silence: Duration = .milliseconds(now.wall.rawValue &- time.rawValue)
+            if entry.history.count > 1, silence < .seconds(86_400) { hasRepeatedLately = true }
             // It may have missed two messages.
-            if now.wall.rawValue &- time.rawValue < 3 * Int64(interval) { isSendingRegularly = true }
+            if let interval: UInt32 = entry.interval, silence < .milliseconds(interval) * 3 {
+                isSendingRegularly = true
+            }
         }
     }
 
@@ -73,9 +78,12 @@ package struct DeviceEviction: Sendable {
         var series: Int = candidates.reduce(0) { $0 + $1.seriesCount }
         guard devices >= deviceLimit || series > seriesLimit else { return plan }
         let oldestFirst: [Candidate] = candidates.sorted { ($0.lastHeard, $0.device) < ($1.lastHeard, $1.device) }
-        for (place, candidate) in oldestFirst.enumerated() {
+        let unused: [Candidate] = oldestFirst.enumerated().compactMap { place, candidate in
             let isInUse: Bool = candidate.isSendingRegularly || place >= candidates.count / 2
-            guard candidate.isRetired || !isInUse, !isProtected(candidate.device) else { continue }
+            return candidate.isRetired || !isInUse ? candidate : nil
+        }
+        let order: [Candidate] = unused.filter { !$0.hasRepeatedLately } + unused.filter(\.hasRepeatedLately)
+        for candidate in order where !isProtected(candidate.device) {
             let isFull: Bool = devices > deviceLimit || series > seriesLimit
             // What is left of an evicted device returns from the ring at a start.
             guard isFull || !candidate.isInTable else { return plan }

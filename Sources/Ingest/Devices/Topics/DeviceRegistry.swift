@@ -10,8 +10,8 @@ package final class DeviceRegistry: Sendable {
     private struct State {
         var known: Set<DeviceID> = []
         var newcomers: Set<DeviceID> = []
-        /// The latest devices that were removed. They may use the spare places even while nothing can be evicted.
-        var former: Set<DeviceID> = []
+        /// The latest devices that were removed, in two generations. They may return while new ones are refused.
+        var former: (young: Set<DeviceID>, old: Set<DeviceID>) = ([], [])
         var canEvict: Bool = true
     }
 
@@ -37,7 +37,8 @@ package final class DeviceRegistry: Sendable {
     package func admit(_ id: DeviceID) -> Bool {
         state.withLock { state in
             if state.known.contains(id) { return true }
-            let places: Int = state.canEvict || state.former.contains(id) ? limit + sparePlaces : limit
+            var places: Int = state.canEvict ? limit + sparePlaces : limit
+            if state.former.young.contains(id) || state.former.old.contains(id) { places = limit + 2 * sparePlaces }
             guard state.known.count < places, !reserved.contains(id) else { return false }
             state.known.insert(id)
             state.newcomers.insert(id)
@@ -75,8 +76,8 @@ package final class DeviceRegistry: Sendable {
         state.withLock { state in
             state.known.remove(id)
             state.newcomers.remove(id)
-            if state.former.count >= 2 * limit { state.former = [] }
-            state.former.insert(id)
+            if state.former.young.count >= 4 * limit { state.former = ([], state.former.young) }
+            state.former.young.insert(id)
         }
         removals.add(1, ordering: .releasing)
     }
