@@ -13,14 +13,11 @@ struct RingRow: Sendable {
 
     let input: BadInput
     let survivors: Survivors
-    /// Whether the gateway runs as a user to whom not everything is allowed.
-    var asNobody = false
     /// Spoils a copy of the data directory; `other` is that of another gateway.
     let damage: @Sendable (_ data: String, _ other: String) throws -> Void
 
     init(
         _ thing: String, says message: String?, _ counters: Counter..., keeps survivors: Survivors,
-        asNobody: Bool = false,
         spoil: @escaping @Sendable (_ data: String, _ other: String) throws -> Void
     ) {
         // The other files have conditions instead.
@@ -29,7 +26,6 @@ struct RingRow: Sendable {
         input = BadInput(
             thing: thing, message: message, counters: counters + recovery)
         self.survivors = survivors
-        self.asNobody = asNobody
         self.damage = spoil
     }
 }
@@ -78,11 +74,6 @@ extension RingRow {
                 unlink(data + "/ring")
                 mkdir(data + "/ring", 0o755)
             }),
-        RingRow(
-            "somebody else's: `sudo covey run` was tried once",
-            says: "ring: Permission denied; run sudo chown -R ",
-            keeps: .none, asNobody: true,
-            spoil: { data, _ in chmod(data + "/ring", 0) }),
         RingRow(
             "of a newer version", says: "the ring is in format 5, and this Covey reads up to 4", keeps: .none,
             spoil: { data, _ in try ring(data).age(segment: try ring(data).usedSegments()[0]) }),

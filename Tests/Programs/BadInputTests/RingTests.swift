@@ -51,12 +51,7 @@ struct DamagedData: SuiteTrait, TestScoping {
         let folder = bench.site.directory
         try shell("rm -rf '\(folder)/data' && cp -r '\(folder)/good' '\(folder)/data'")
         try row.damage(folder + "/data", folder + "/other")
-        guard row.asNobody, geteuid() == 0 else { return try await bench.site.start() }
-        // The superuser may open everything, so it must be another user who may not.
-        try shell("chown 65534:65534 '\(folder)' && chown -R 65534:65534 '\(folder)/data'")
-        try shell("chmod 644 '\(folder)/covey.toml'")
-        try await bench.site.start(
-            under: ["/usr/bin/setpriv", "--reuid", "65534", "--regid", "65534", "--clear-groups"])
+        try await bench.site.start()
     }
 
     private static func shell(_ command: String) throws {

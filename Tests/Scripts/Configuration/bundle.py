@@ -5,6 +5,7 @@ import signal
 import webhooks
 from devices import covey
 from gateways import Gateway, folder, free_port, until
+from unattended import owner_status
 
 echo_port = webhooks.serve(lambda _: (404, b"unknown key MARKER42"))
 closed = free_port()
@@ -51,7 +52,7 @@ until("the receiver has repeated the key", lambda: "MARKER42" in str(north.get("
 correct = (folder / "north.toml").read_text()
 (folder / "north.toml").write_text(f'{correct}\n{NTFY}url = "127.0.0.1/MARKER7"\n')
 north.process.send_signal(signal.SIGHUP)
-until("the reload is refused", lambda: "MARKER7" in str(north.get("/v1/status")))
+until("the reload is refused", lambda: "MARKER7" in str(owner_status(north)))
 (folder / "north.toml").write_text(correct)
 
 report = bundle("north.toml")
