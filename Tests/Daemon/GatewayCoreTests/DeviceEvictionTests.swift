@@ -59,6 +59,7 @@ struct DeviceEvictionTests {
     @Test func `old readings without a device go once the table is full`() {
         let rest = [device("x", .never, isInTable: false), device("z", .inThisRun(start), isInTable: false)]
         #expect(plan(table + rest, limit: 5) == "")
+        #expect(plan(table + rest, limit: 4) == "x")
         #expect(plan(table + rest, limit: 3) == "ax")
     }
 

@@ -83,16 +83,17 @@ package struct DeviceEviction: Sendable {
             return candidate.isRetired || !isInUse ? candidate : nil
         }
         let order: [Candidate] = unused.filter { !$0.hasRepeatedLately } + unused.filter(\.hasRepeatedLately)
-        for candidate in order where !isProtected(candidate.device) {
-            let isFull: Bool = devices > deviceLimit || series > seriesLimit
-            // What is left of an evicted device returns from the ring at a start.
-            guard isFull || !candidate.isInTable else { return plan }
+        var isFull: Bool { devices > deviceLimit || series > seriesLimit }
+        // What is left of an evicted device returns from the ring at a start, and goes even if there is room.
+        for candidate in order where (isFull || !candidate.isInTable) && !isProtected(candidate.device) {
             guard !candidate.isInTable || budget.take(1, now: now) else { return plan }
             plan.evicted.insert(candidate.device)
             series -= candidate.seriesCount
             if candidate.isInTable { devices -= 1 }
         }
-        plan.canEvict = devices < deviceLimit && series < Limits.series
+        let hasRoom: Bool = devices < deviceLimit && series < Limits.series
+        plan.canEvict =
+            hasRoom || order.contains { $0.isInTable && !plan.evicted.contains($0.device) && !isProtected($0.device) }
         return plan
     }
 }
