@@ -23,6 +23,9 @@ struct PlantCommand: AsyncParsableCommand {
     @Flag(help: "Print every fault, reading, takeover, switching and notification.")
     var trace = false
 
+    @Option(help: "A folder that gets the inputs and outputs of the rules, in one file for each history.")
+    var record: String?
+
     @Option(help: "Histories to simulate at the same time.")
     var jobs = 1
 
@@ -45,7 +48,7 @@ struct PlantCommand: AsyncParsableCommand {
         var failures: [(seed: UInt64, history: PlantHistory)] = []
         let start = ContinuousClock.now
         await seeds.run(jobs: trace ? 1 : jobs) { seed in
-            PlantHistory.run(scenario(of: seed), seed: seed, tracer: trace ? { print($0) } : nil)
+            history(of: seed)
         } report: { seed, history in
             exemptions.add(history.judge.exemptions)
             chances.add(history.judge.chances)
@@ -72,6 +75,21 @@ struct PlantCommand: AsyncParsableCommand {
             print(history.shrink(scenario(of: seed), seed: seed).script)
         }
         if !failures.isEmpty || !idle.isEmpty { throw ExitCode(1) }
+    }
+
+    private func history(of seed: UInt64) -> PlantHistory {
+        let recording: RuleRecording? = record == nil ? nil : RuleRecording()
+        let history: PlantHistory = PlantHistory.run(
+            scenario(of: seed), seed: seed, recording: recording, tracer: trace ? { print($0) } : nil)
+        if let record, let recording { write(recording.text, to: "\(record)/\(scenario ?? "random")-\(seed).txt") }
+        return history
+    }
+
+    private func write(_ text: String, to path: String) {
+        guard let file = fopen(path, "w"), fputs(text, file) >= 0, fclose(file) == 0 else {
+            printError("cannot write \(path): \(String(cString: strerror(errno)))\n")
+            Glibc.exit(1)
+        }
     }
 
     private func scenario(of seed: UInt64) -> PlantScenario {

@@ -140,7 +140,8 @@ package struct PlantHistory: Sendable {
 
     /// - Parameter seed: For delays, losses and identities.
     package static func run(
-        _ scenario: PlantScenario, seed: UInt64, bug: PlantBug? = nil, tracer: ((String) -> Void)? = nil
+        _ scenario: PlantScenario, seed: UInt64, bug: PlantBug? = nil, recording: RuleRecording? = nil,
+        tracer: ((String) -> Void)? = nil
     ) -> PlantHistory {
         var options = RunOptions()
         options.gateways = scenario.boards
@@ -152,6 +153,7 @@ package struct PlantHistory: Sendable {
         cluster.acks = 1
         cluster.replicas = scenario.boards
         let site = PlantSite(scenario, bug: bug, tracer: tracer)
+        site.recording = recording
         let world = World(cluster, options: options, plant: site)
         world.schedule(0, .plant)
         while world.failures.isEmpty, site.judge.plant.now < scenario.length { world.performNextEvent() }

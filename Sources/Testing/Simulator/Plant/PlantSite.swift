@@ -44,6 +44,8 @@ final class PlantSite {
     var outputs = OutputMachine()
     /// The lengths of the timers, which a Tasmota keeps as a setting.
     var timers: [PlantDevice: Duration] = [:]
+    /// `nil` unless the inputs and outputs of the rules are wanted.
+    var recording: RuleRecording?
     private let tracer: ((String) -> Void)?
     private var configurations: [Edition: [Int: GatewayConfiguration]] = [:]
 

@@ -182,7 +182,11 @@ extension World {
         }
         guard process.ticks.isMultiple(of: 40) else { return }
         writeRules(of: gateway, process, site)
-        step(gateway, rules: .conditions(conditions(of: gateway, process)))
+        let status: [Condition] = conditions(of: gateway, process).sorted { $0.severity > $1.severity }
+        let now: Stamp = gateway.clock.stamp(time, jitter: 0)
+        site.recording?.add(
+            status: process.engine.diagnosis(at: now).explained(status, wall: now.wall), of: gateway.index, at: time)
+        step(gateway, rules: .conditions(status))
     }
 
     private func hasDisk(_ gateway: SimulatedGateway, _ process: RuleProcess) -> Bool {
@@ -198,8 +202,8 @@ extension World {
         ).map {
             Condition(.deviceUnreadable, $0, "no message of device \($0) can be read")
         }
-        return missing + unreadable + process.engine.conditions
-            + (hasDisk(gateway, process) ? [] : [Condition(.diskNotWritable, "", "the card cannot be written")])
+        let disk = hasDisk(gateway, process) ? [] : [Condition(.diskNotWritable, "", "the card cannot be written")]
+        return missing + unreadable + disk + process.engine.conditions
     }
 
     private func followMembers(of gateway: SimulatedGateway, _ process: RuleProcess) {
@@ -270,6 +274,7 @@ extension World {
     func step(_ gateway: SimulatedGateway, rules event: RuleEngine.Event) {
         guard let site = plant, let process = gateway.process?.rules else { return }
         let directives = process.engine.step(event, duties: process.duties, at: gateway.clock.stamp(time, jitter: 0))
+        site.recording?.add(event, directives, of: gateway.index, at: time)
         if let machine = process.engine.brokenInvariant { fail(.invariantsHold, gateway, machine) }
         for directive in directives {
             switch directive {
