@@ -54,6 +54,26 @@ struct StampedFeed<Payload: Sendable>: Sendable {
         var deadline: MonotonicInstant
     }
 
+    /// The state of the connection to the broker.
+    private enum Connection: Sendable {
+        enum Link: Sendable {
+            case notConnectedYet
+            case connected
+            case disconnected(since: MonotonicInstant)
+        }
+
+        case running(Link)
+        /// The gateway stops, and stores the held messages that its broker will not send again. `commitDeadline` is set
+        /// while a peer is storing some of them. From that time on, this gateway stores them itself.
+        case stopping(Link, since: MonotonicInstant, commitDeadline: MonotonicInstant?)
+
+        var link: Link {
+            switch self {
+            case .running(let link), .stopping(let link, _, _): link
+            }
+        }
+    }
+
     /// A commit and its report take this long at most, unless a gateway is in trouble.
     static var commitTime: Duration { .seconds(3) }
     /// Longest wait for a peer that seems to be alive, but does not answer or does not finish its work. Longer than the
@@ -103,14 +123,9 @@ struct StampedFeed<Payload: Sendable>: Sendable {
     /// `false` while neither this gateway nor a peer has seen a stamp. It sends nothing then.
     var isInUse: Bool
     private var hasRoutes = false
-    private var isConnected = false
+    private var connection: Connection = .running(.notConnectedYet)
     private var steppedAt: MonotonicInstant?
     private var rescuedAt: MonotonicInstant?
-    private var disconnectedAt: MonotonicInstant?
-    /// When the link has stopped.
-    private var stoppedAt: MonotonicInstant?
-    /// The link has stopped, and a peer is storing held messages. From this time on, this gateway stores them itself.
-    private var commitDeadline: MonotonicInstant?
 
     /// - Parameter sender: A random number that was never used before.
     init(node: NodeID, sender: UInt64, saved: StampUpdate, sessionExpiry: Duration) {
@@ -130,8 +145,10 @@ struct StampedFeed<Payload: Sendable>: Sendable {
     /// No further messages may be admitted. They wait at the broker.
     var isFull: Bool { held.count >= SharedFeedLimits.messages || heldBytes >= SharedFeedLimits.bytes }
 
+    private var isStopping: Bool { if case .stopping = connection { true } else { false } }
+
     /// `true` while a gateway that stops holds messages which its broker will not send again.
-    var isFinishing: Bool { stoppedAt != nil && held.contains { isLostAtStop($0) } }
+    var isFinishing: Bool { isStopping && held.contains { isLostAtStop($0) } }
 
     // MARK: Messages
 
@@ -216,7 +233,7 @@ struct StampedFeed<Payload: Sendable>: Sendable {
     /// and need a new request.
     mutating func dequeue(_ id: BatchID, _ messages: [Message], now: MonotonicInstant) -> [Message] {
         let unstored = messages.filter { !($0.mark.map(isStored) ?? false) }
-        guard stoppedAt == nil, !peers.isEmpty, let index = open.firstIndex(where: { $0.id == id && $0.wasHeld }),
+        guard !isStopping, !peers.isEmpty, let index = open.firstIndex(where: { $0.id == id && $0.wasHeld }),
             open[index].since.duration(to: now) > Self.patience - Self.commitTime
         else { return unstored }
         open[index].marks = StampSet()
@@ -310,33 +327,38 @@ struct StampedFeed<Payload: Sendable>: Sendable {
     }
 
     mutating func connected(now: MonotonicInstant) {
-        isConnected = true
-        disconnectedAt = nil
-        stoppedAt = nil
-        commitDeadline = nil
+        connection = .running(.connected)
         missing.connected(now: now)
     }
 
     mutating func disconnected(now: MonotonicInstant) {
-        disconnectedAt = disconnectedAt ?? now
-        if exchange(&isConnected, with: false) { identity.disconnected() }
         missing.disconnected()
+        switch connection.link {
+        case .disconnected: return
+        case .connected: identity.disconnected()
+        case .notConnectedYet: break
+        }
+        switch connection {
+        case .running: connection = .running(.disconnected(since: now))
+        case .stopping(_, let since, let deadline):
+            connection = .stopping(.disconnected(since: now), since: since, commitDeadline: deadline)
+        }
     }
 
     /// Asks for the held messages that would be lost with the process.
     mutating func stop(now: MonotonicInstant) {
-        stoppedAt = now
-        commitDeadline = nil
+        connection = .stopping(connection.link, since: now, commitDeadline: nil)
         request = nil
         for index in held.indices { held[index].dueAt = now }
         nextDue = held.isEmpty ? nil : now
     }
 
     private func isLostAtStop(_ entry: Held) -> Bool {
-        guard let stoppedAt else { return false }
+        guard case .stopping(let link, let stoppedAt, _) = connection else { return false }
+        if entry.message.messageID == 0 { return true }
         // A broker that was lost before the stop may have died with its queue.
-        let wasLost = disconnectedAt.map { $0.duration(to: stoppedAt) > Self.disconnectionTime } ?? false
-        return entry.message.messageID == 0 || wasLost
+        guard case .disconnected(let since) = link else { return false }
+        return since.duration(to: stoppedAt) > Self.disconnectionTime
     }
 
     // MARK: Requests
@@ -375,7 +397,7 @@ struct StampedFeed<Payload: Sendable>: Sendable {
 
     private mutating func beginRequest(now: MonotonicInstant) {
         var marks = StampSet()
-        if nextDue.map({ $0 <= now }) ?? false, stoppedAt != nil || mayTakeMore(now: now) {
+        if nextDue.map({ $0 <= now }) ?? false, isStopping || mayTakeMore(now: now) {
             marks = dueMarks(now: now)
         }
         guard !marks.isEmpty || !isUpToDate else { return }
@@ -384,18 +406,20 @@ struct StampedFeed<Payload: Sendable>: Sendable {
     }
 
     private func requestDeadline(now: MonotonicInstant) -> MonotonicInstant {
-        guard let stoppedAt else { return now.advanced(by: Self.patience) }
-        return commitDeadline == nil
-            ? stoppedAt.advanced(by: Self.stopRequestTime) : now.advanced(by: Self.lastRequestTime)
+        switch connection {
+        case .running: now.advanced(by: Self.patience)
+        case .stopping(_, let since, commitDeadline: nil): since.advanced(by: Self.stopRequestTime)
+        case .stopping: now.advanced(by: Self.lastRequestTime)
+        }
     }
 
     private mutating func dueMarks(now: MonotonicInstant) -> StampSet {
         var marks = StampSet()
         var count = 0
         for index in held.indices where held[index].dueAt <= now && count < Self.requestLimit {
-            if stoppedAt != nil, !isLostAtStop(held[index]) {
+            if isStopping, !isLostAtStop(held[index]) {
                 held[index].dueAt = now.advanced(by: Self.patience)
-            } else if stoppedAt == nil, let end = claimEnd(of: held[index].mark, now: now) {
+            } else if !isStopping, let end = claimEnd(of: held[index].mark, now: now) {
                 held[index].dueAt = min(end, now.advanced(by: .seconds(1)))
             } else {
                 marks.insert(held[index].mark)
@@ -409,7 +433,7 @@ struct StampedFeed<Payload: Sendable>: Sendable {
     private mutating func isAnswered(_ request: Request, now: MonotonicInstant) -> Bool {
         let awaited = peers.indices.filter { !peers[$0].isSilent && peers[$0].answered != request.number }
         guard now >= request.deadline else { return awaited.isEmpty }
-        if stoppedAt == nil { for index in awaited { peers[index].isSilent = true } }
+        if !isStopping { for index in awaited { peers[index].isSilent = true } }
         return true
     }
 
@@ -418,31 +442,31 @@ struct StampedFeed<Payload: Sendable>: Sendable {
     private mutating func take(_ request: Request, now: MonotonicInstant) -> [Held] {
         let requested = request.marks
         var marks = requested.intersection(heldMarks)
-        let isCommitOverdue = commitDeadline.map { $0 <= now } ?? false
+        let isCommitOverdue: Bool = if case .stopping(_, _, let end?) = connection { end <= now } else { false }
         // A gateway that stops cannot wait to see whether a peer without an answer is dead.
-        for peer in peers where peer.work.end > now && (stoppedAt == nil || peer.answered == request.number) {
+        for peer in peers where peer.work.end > now && (!isStopping || peer.answered == request.number) {
             if !isCommitOverdue { marks = marks.subtracting(identity.part(of: marks, in: peer.work.open)) }
             if peer.node > node { marks = marks.subtracting(identity.part(of: marks, in: peer.work.wanted)) }
         }
         for index in peers.indices where !requested.isEmpty { peers[index].isStatementDue = true }
         let taken = removeHeld(marks)
-        let rescued = stoppedAt == nil ? taken.count { $0.overdueAt <= $0.dueAt } : 0
+        let rescued = isStopping ? 0 : taken.count { $0.overdueAt <= $0.dueAt }
         if rescued > 0 { rescuedAt = now }
         counts.rescued += UInt64(rescued)
         counts.takenOver += UInt64(taken.count - rescued)
-        if stoppedAt != nil { leaveToPeers(requested.intersection(heldMarks), now: now) }
+        if isStopping { leaveToPeers(requested.intersection(heldMarks), now: now) }
         return taken
     }
 
     /// Peers are storing these. A gateway that stops holds them until they are durable, as a peer may lose its power
     /// first.
     private mutating func leaveToPeers(_ marks: StampSet, now: MonotonicInstant) {
-        guard !marks.isEmpty else { return }
+        guard !marks.isEmpty, case .stopping(let link, let since, let commitDeadline) = connection else { return }
         let deadline = commitDeadline ?? now.advanced(by: Self.lastCommitTime)
         // A long commit window would outlast the wait, and each stop would make copies.
         let isQuick = peers.allSatisfy { $0.commitWindow + Self.commitTime <= Self.lastCommitTime }
         guard isQuick, deadline > now else { return counts.confirmed += UInt64(removeHeld(marks).count) }
-        commitDeadline = deadline
+        connection = .stopping(link, since: since, commitDeadline: deadline)
         for index in held.indices where marks.contains(held[index].mark) { held[index].dueAt = deadline }
         nextDue = held.lazy.map(\.dueAt).min()
     }
@@ -467,7 +491,7 @@ struct StampedFeed<Payload: Sendable>: Sendable {
         if !peers.isEmpty { next = next.orEarlier(steppedAt.advanced(by: Self.repetitionInterval)) }
         if let request {
             next = next.orEarlier(request.deadline).orEarlier(request.sentAt?.advanced(by: Self.repetitionInterval))
-        } else if stoppedAt != nil || mayTakeMore(now: steppedAt) {
+        } else if isStopping || mayTakeMore(now: steppedAt) {
             next = next.orEarlier(nextDue)
         }
         if request == nil, !isUpToDate { next = steppedAt }
