@@ -24,8 +24,8 @@ struct AlarmAnnouncer: Sendable {
         _ change: AlarmChange, _ key: AlarmKey, of source: SiteSeries?, as state: AlarmState, _ step: inout Step
     ) {
         let isNew = step.index.alarm(key) == nil
-        let wasNotified = !isNew && step.index.mark(.withheld, of: key) == nil
-        let wasEscalated = step.index.mark(.escalated, of: key) != nil
+        let wasNotified = !isNew && !step.index.has(.withheld, key)
+        let wasEscalated = step.index.has(.escalated, key)
         let isServed = !isNew && step.index.isConfirmed(key)
         let needsCommand: Bool = isNew || step.index.alarm(key)?.isCommandWaiting == true
         let isAcknowledged = endAlarmsOfAbsentOwners(key, &step)
@@ -76,15 +76,15 @@ struct AlarmAnnouncer: Sendable {
 
     mutating func clear(_ change: AlarmChange, _ key: AlarmKey, _ step: inout Step) {
         let alarm = step.index.alarm(key)
-        let escalation = step.index.mark(.escalated, of: key) == nil ? [] : change.rule.escalation
+        let escalation = !step.index.has(.escalated, key) ? [] : change.rule.escalation
         var notifiers = step.rules.duties(ofNotifiers: change.rule.notify + escalation + (alarm?.notifierNames ?? []))
         notifiers += (alarm?.notifiers ?? []).filter { former in
             !notifiers.contains(former)
                 && (step.duties.isOffered(former) || step.rules.notifiers.contains { $0.duty == former })
         }
-        let wasNotified = step.index.mark(.withheld, of: key) == nil
+        let wasNotified = !step.index.has(.withheld, key)
         var notes: [String: String] = change.notes
-        if step.index.mark(.acknowledged, of: key) != nil { notes[SiteNotification.acknowledgedKey] = "true" }
+        if step.index.has(.acknowledged, key) { notes[SiteNotification.acknowledgedKey] = "true" }
         if [nil, step.name].contains(key.owner) {
             endAlarmsOfAbsentOwners(key, &step)
             store(change.metric, isActive: false, &step)
@@ -119,20 +119,6 @@ struct AlarmAnnouncer: Sendable {
             rule: rule, series: alarm.key.subject, isActive: false,
             detail: newNames[alarm.key.duty].map { "is now watched by the alarm \($0)" } ?? "is not watched any more")
         clear(change, alarm.key, &step)
-    }
-
-    /// Takes back the notifications of an active alarm, unless one has been delivered. An acknowledged alarm would not
-    /// be announced again, so it keeps them.
-    func withhold(_ key: AlarmKey, _ step: inout Step) {
-        guard let alarm = step.index.alarm(key), step.index.mark(.acknowledged, of: key) == nil else { return }
-        let waiting = step.index.pending.filter { $0.content.alarm == key }
-        let unsent = waiting.reversed().prefix(while: \.content.saysActive)
-        guard !unsent.isEmpty, unsent.count(where: { $0.content.primary == nil }) >= alarm.notifiers.count else {
-            return
-        }
-        step.remove(unsent.map(\.entry))
-        step.add(.mark(AlarmMark(key: key, kind: .withheld)))
-        step.ledger.commit()
     }
 
     /// Ends an alarm without a word. Without a site, another gateway continues it, or has announced its end.
@@ -190,7 +176,7 @@ struct AlarmAnnouncer: Sendable {
         var isAcknowledged = false
         for peer in step.duties.knownPeers where key.owner != nil && !step.isPresent(peer) {
             let theirs = AlarmKey(duty: key.duty, subject: key.subject, owner: peer)
-            isAcknowledged = isAcknowledged || step.index.mark(.acknowledged, of: theirs) != nil
+            isAcknowledged = isAcknowledged || step.index.has(.acknowledged, theirs)
             step.ledger.end(theirs)
         }
         return isAcknowledged

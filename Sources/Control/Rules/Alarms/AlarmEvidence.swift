@@ -49,14 +49,6 @@ struct AlarmEvidence: Sendable {
         case retained
     }
 
-    /// After a start or an outage, the readings that have waited arrive within this time. It includes a look at the
-    /// brokers.
-    static let catchUpTime: Duration = .seconds(15)
-    /// Longer than a takeover.
-    private static let missedTime = Duration.seconds(10)
-    /// A reading is live if it gets here within this time. That is longer than a commit, and shorter than a takeover.
-    private static let liveTime = Duration.seconds(3)
-
     private(set) var source: SiteSeries
     /// The last reading, or the beginning of the watch if there was none.
     private(set) var heardAt: Duration
@@ -113,7 +105,7 @@ struct AlarmEvidence: Sendable {
         savedHold = timers.hold
         ringOutdatedAt = timers.outdatedValue?.savedAt
         guard let saved: SavedTimer = timers.silence, let length: Duration = rule.silence else { return }
-        heardAt -= max(min(saved.elapsed, length - Self.catchUpTime), .zero)
+        heardAt -= max(min(saved.elapsed, length - RuleTiming.catchUpTime), .zero)
         silenceSavedAt = saved.savedAt
     }
 
@@ -127,14 +119,14 @@ struct AlarmEvidence: Sendable {
         guard hasReading else { return true }
         // The successor of a dead gateway stores its last messages again, with their times.
         let isCopy =
-            reading.value == lastLiveValue && now - reading.time > Self.liveTime
+            reading.value == lastLiveValue && now - reading.time > RuleTiming.liveReadingAge
             && reading.time <= heardAt + CurrentValues.tolerance
         return !isCopy && heardAt - CurrentValues.tolerance <= reading.time
     }
 
     /// `true` for an old reading that the site has had before. It comes again from a ring after a restart.
     func isRecalled(_ reading: Observation, now: Duration) -> Bool {
-        guard now - reading.time > Self.liveTime else { return false }
+        guard now - reading.time > RuleTiming.liveReadingAge else { return false }
         return hasReading ? reading.time <= heardAt + CurrentValues.tolerance : reading.origin != .thisGateway
     }
 
@@ -146,7 +138,7 @@ struct AlarmEvidence: Sendable {
         hear(reading)
         // Only the peer's state tells whether anybody has listened between its reading and the start of this gateway.
         deafTime = max(beforeWatch, .zero)
-        lastLiveValue = step.now - reading.time <= Self.liveTime ? reading.value : nil
+        lastLiveValue = step.now - reading.time <= RuleTiming.liveReadingAge ? reading.value : nil
         let number: Double? = (rule.window == nil ? reading.comparedValue : reading.unendedValue).flatMap(rule.number)
         ringValue = rule.number(of: reading.value)
         // A stored value in a window stays a stored one until the window has a usable reading.
@@ -310,7 +302,7 @@ struct AlarmEvidence: Sendable {
         stored = .retained
         hasValueEnded = false
         valueAt = retained.time
-        catchesUpUntil = step.now + Self.catchUpTime
+        catchesUpUntil = step.now + RuleTiming.catchUpTime
         hold.endGap(at: step.now)
         adopt(number, measuredAt: retained.time, by: rule, step)
     }
@@ -328,7 +320,7 @@ struct AlarmEvidence: Sendable {
         ringValue = number
         hasValueEnded = false
         valueAt = reading.time
-        catchesUpUntil = step.now + Self.catchUpTime
+        catchesUpUntil = step.now + RuleTiming.catchUpTime
         hold.endGap(at: step.now)
         if rule.hold == .zero, hold.start == nil {
             value = number
@@ -382,14 +374,14 @@ struct AlarmEvidence: Sendable {
     mutating func becameReachable(at time: Duration) {
         guard hold.gap?.cause == .outOfReach else { return }
         hold.endGap(at: time)
-        catchesUpUntil = time + Self.catchUpTime
+        catchesUpUntil = time + RuleTiming.catchUpTime
     }
 
     // MARK: Silence
 
     /// The length of the present silence, without the times in which this gateway could not listen.
     ///
-    /// - Parameter heardUntil: See ``Contact/heardUntil(now:)``.
+    /// - Parameter heardUntil: See ``Isolation/heardUntil``.
     func quietTime(heardUntil: Duration) -> Duration { heardUntil - deafTime - lastSignOfLife }
 
     /// The time until the alarm is silent, unless its sensor is known to be on time.
@@ -438,7 +430,7 @@ struct AlarmEvidence: Sendable {
 
     /// The state that the alarm should have at `time`.
     ///
-    /// - Parameter heardUntil: See ``Contact/heardUntil(now:)``.
+    /// - Parameter heardUntil: See ``Isolation/heardUntil``.
     mutating func verdict(_ rule: AlarmRule, announced: AlarmState, at time: Duration, heardUntil: Duration)
         -> AlarmState
     {
@@ -513,7 +505,7 @@ struct AlarmEvidence: Sendable {
 
     /// A violation that the holder may have missed. It is returned once.
     mutating func takeMissed(now: Duration) -> Missed? {
-        missed.take().flatMap { now - $0.endedAt < Self.missedTime ? $0 : nil }
+        missed.take().flatMap { now - $0.endedAt < RuleTiming.missedViolationMemory ? $0 : nil }
     }
 
     /// A copy whose ``deafTime`` includes a deafness that still lasts.

@@ -16,7 +16,7 @@ enum AlarmHandling {
     static func acknowledge(_ pattern: String, _ step: inout Step) -> String? {
         let alarms = step.index.alarms.map(\.content).filter { $0.matches(pattern) }
         guard !alarms.isEmpty else { return "no active alarm matches \"\(pattern)\"" }
-        for alarm in alarms where step.index.mark(.acknowledged, of: alarm.key) == nil {
+        for alarm in alarms where !step.index.has(.acknowledged, alarm.key) {
             step.add(.mark(AlarmMark(key: alarm.key, kind: .acknowledged)))
             step.record(
                 "acknowledged", alarm: alarm.name, series: alarm.key.subject, text: "acknowledged \(alarm.metric)")
@@ -60,7 +60,7 @@ enum AlarmHandling {
         let open: [LedgerIndex.Item<ActiveAlarm>] = step.index.alarms.filter { _, alarm in
             let key: AlarmKey = alarm.key
             let isOwn: Bool = key.owner.map(step.isPresent) == true ? key.owner == step.name : step.decides(key.duty)
-            return isOwn && !step.index.isSilenced(alarm) && step.index.mark(.acknowledged, of: key) == nil
+            return isOwn && !step.index.isSilenced(alarm) && !step.index.has(.acknowledged, key)
         }
         let due: [ActiveAlarm] = open.filter { entry, alarm in
             guard let interval: Duration = known[alarm.key.duty]?.repeatInterval else { return false }
@@ -82,7 +82,7 @@ enum AlarmHandling {
         let key = alarm.key
         let withheld = step.index.mark(.withheld, of: key)
         var recipients: [DutyID] = []
-        let wasEscalated = step.index.mark(.escalated, of: key) != nil
+        let wasEscalated = step.index.has(.escalated, key)
         if withheld != nil || isReminderDue {
             step.remove(
                 (step.index.marks[key] ?? []).filter { $0.content == .reminded || $0.content == .withheld }.map(\.entry)

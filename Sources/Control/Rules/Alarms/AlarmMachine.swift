@@ -55,8 +55,6 @@ struct AlarmMachine: Sendable {
     var incompleteResults: Set<String> = []
     private var watches: [Watch] = []
     private var announcer = AlarmAnnouncer()
-    /// Alarms that this gateway has raised without its peers, from readings of the time before.
-    private var guesses: [AlarmKey] = []
     /// `true` until the alarms from before the site are taken over.
     private var mayInherit: Bool
     /// The timers of the last process, until their alarms exist.
@@ -89,7 +87,7 @@ struct AlarmMachine: Sendable {
     ///
     /// - Parameter isFinal: `true` at a stop. Otherwise only the timers count that have come so far that a write is
     ///   worth its wear: a sound sensor is always in some silence.
-    func timers(isFinal: Bool, _ index: LedgerIndex, _ contact: Contact, at stamp: Stamp) -> SavedTimers {
+    func timers(isFinal: Bool, _ index: LedgerIndex, _ isolation: Isolation, at stamp: Stamp) -> SavedTimers {
         let now: Duration = stamp.sinceBoot
         var timers: SavedTimers = SavedTimers()
         for watch in watches {
@@ -111,7 +109,7 @@ struct AlarmMachine: Sendable {
                 }
                 if let saved: SavedTimer = running ?? alarm.evidence.savedHold { timers.holds.append(saved) }
                 guard let silence: Duration = watch.rule.silence else { continue }
-                let quietTime: Duration = alarm.evidence.quietTime(heardUntil: contact.heardUntil(now: now))
+                let quietTime: Duration = alarm.evidence.quietTime(heardUntil: isolation.heardUntil)
                 let shortest: Duration = max(isFinal ? .zero : silence / 2, SavedTimers.shortestSilence)
                 if let saved = timer(quietTime, of: silence, from: shortest) { timers.silences.append(saved) }
             }
@@ -311,7 +309,7 @@ struct AlarmMachine: Sendable {
         let bySubject: [String: Observation] = Dictionary(stored.map { ($0.source.description, $0) }) { $1 }
         let failed: Set<String> = Set(step.index.faults.compactMap(\.content.failure).filter(\.isOfSensor).map(\.name))
         // A GPIO line is read again within a second.
-        let earliest: Duration = max(startedAt + AlarmEvidence.catchUpTime, step.now + .seconds(2))
+        let earliest: Duration = max(startedAt + RuleTiming.catchUpTime, step.now + .seconds(2))
         for index in watches.indices {
             let rule: AlarmRule = watches[index].rule
             for (place, alarm) in watches[index].alarms.enumerated() where !alarm.evidence.hasReading {
@@ -501,17 +499,6 @@ struct AlarmMachine: Sendable {
         return cause.map { .alarmUnable(rule.name, $0) }
     }
 
-    /// Call it before each step. When a peer returns, the unsent notifications of guesses are withheld. The owner
-    /// announces such an alarm again, unless the readings of the peers end it first.
-    mutating func reviewGuesses(_ step: inout Step) {
-        guard !guesses.isEmpty else { return }
-        if !step.duties.presentPeers.isEmpty {
-            for key in exchange(&guesses, with: []) { announcer.withhold(key, &step) }
-        } else if !step.contact.doubts(valueOf: .zero) {
-            guesses = []
-        }
-    }
-
     private mutating func evaluate(_ place: Int, in watch: Int, at time: Duration, _ step: inout Step) {
         let reader = watches[watch].alarms[place].evidence.reader
         guard reader != .peer else { return }
@@ -562,8 +549,9 @@ struct AlarmMachine: Sendable {
             announcer.clear(change, key, &step)
         } else {
             let isGuess =
-                announced == .normal && source.board != step.name && step.contact.doubts(valueOf: evidence.heardAt)
-            if isGuess, !guesses.contains(key) { guesses.append(key) }
+                announced == .normal && source.board != step.name
+                && step.isolation.mayLackValues(after: evidence.heardAt)
+            if isGuess { step.provisional.add(alarm: key) }
             announcer.raise(change, key, of: source, as: verdict, &step)
         }
     }
@@ -615,7 +603,7 @@ struct AlarmMachine: Sendable {
         let rule = watches[watch].rule
         guard let silence = rule.silence, !rule.hasRetiredSeries else { return }
         deadline = deadline.orEarlier(watches[watch].since + silence)
-        guard step.contact.heardUntil(now: step.now) - watches[watch].since > silence else { return }
+        guard step.isolation.heardUntil - watches[watch].since > silence else { return }
         let key = key(rule.absence, watch, step)
         let onset = watches[watch].since...watches[watch].since + silence
         guard step.index.alarm(key) == nil, watches[watch].conditions.admits(onset, by: rule, at: step.now) else {

@@ -6,7 +6,7 @@ import Model
 /// another has stopped. In a site the holder of the duty stores the results; otherwise the gateway that stores the
 /// first input does, and each gateway has its own mean, minimum and maximum.
 ///
-/// Invariant: energy from the network joins a total only while ``Contact/isCurrent(now:)``. Until then it is a guess,
+/// Invariant: energy from the network joins a total only while ``Isolation/isInTouch``. Until then it is a guess,
 /// which a peer's total replaces.
 struct DerivationMachine: Sendable {
     private struct Derivation: Sendable {
@@ -179,7 +179,7 @@ struct DerivationMachine: Sendable {
 
     /// `false` while a peer may know more of the inputs.
     private func isTrusted(_ rule: DerivedSeries, _ values: CurrentValues, _ step: Step) -> Bool {
-        step.contact.isCurrent(now: step.now)
+        step.isolation.isInTouch
             || rule.inputs.allSatisfy { values[$0].map(\.newest?.source.board) == [step.name] }
     }
 

@@ -231,7 +231,7 @@ extension RuleEngine {
         guard reading.value.asNumber != nil, reading.value != .flag(false), !step.isOfRelay(reading.series) else {
             return
         }
-        step.contact.deviceAnswered(at: reading.stamp.sinceBoot, now: step.now)
+        step.recordAnswer(at: reading.stamp.sinceBoot, isDevice: true)
     }
 
     private func source(of series: Series, _ step: Step) -> SiteSeries {
@@ -377,7 +377,7 @@ extension RuleEngine {
     }
 
     private mutating func learn(_ readings: [Observation], _ step: inout Step) {
-        let heardUntil = step.contact.heardUntil(now: step.now)
+        let heardUntil = step.isolation.heardUntil
         for reading in readings where reading.source.board != name {
             if reading.kind != .ended, reading.time > heardUntil + CurrentValues.tolerance {
                 derivation.dropGuesses(for: interests.match(reading.series, step.rules).duties, now: step.now)

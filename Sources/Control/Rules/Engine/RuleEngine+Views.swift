@@ -29,7 +29,8 @@ extension RuleEngine {
 
     /// The state to write at a stop; `nil` if the disk has it.
     package func unsavedState(at stamp: Stamp) -> [UInt8]? {
-        let running: SavedTimers = alarms.timers(isFinal: true, ledger.index, contact, at: stamp)
+        let isolation: Isolation = isolationDetector.isolation(at: stamp.sinceBoot)
+        let running: SavedTimers = alarms.timers(isFinal: true, ledger.index, isolation, at: stamp)
         let hasTimers: Bool = !running.isEmpty || !timers.saved.isEmpty || shortestLimit != nil
         guard ledger.revision != saving.durableRevision || hasTimers else { return nil }
         return stateForDisk(now: stamp.sinceBoot, margin: .zero, timers: running)
@@ -55,7 +56,7 @@ extension RuleEngine {
     package var brokenInvariant: String? {
         if !ledger.isCommitted { return "LedgerReplica" }
         if !values.isConsistent { return "CurrentValues" }
-        if !contact.isConsistent { return "Contact" }
+        if !isolationDetector.isConsistent { return "IsolationDetector" }
         if !derivation.isConsistent { return "DerivationMachine" }
         if !relays.isConsistent(ledger.index, run: run) { return "RelayMachine" }
         if !alarms.isConsistent { return "AlarmMachine" }
@@ -93,7 +94,7 @@ extension RuleEngine {
     }
 
     package func diagnosis(at stamp: Stamp) -> Diagnosis {
-        diagnosis(rules, contact, ledger.index, now: stamp.sinceBoot)
+        diagnosis(rules, isolationDetector.isolation(at: stamp.sinceBoot), ledger.index)
     }
 
     // MARK: Alarms
@@ -107,7 +108,7 @@ extension RuleEngine {
             AlarmView(
                 metric: alarm.metric, gateway: entry.author, since: entry.time, members: alarm.members,
                 acknowledgedAt: index.mark(.acknowledged, of: alarm.key)?.time, isSilenced: index.isSilenced(alarm),
-                isEscalated: index.mark(.escalated, of: alarm.key) != nil)
+                isEscalated: index.has(.escalated, alarm.key))
         }
     }
 
@@ -129,9 +130,9 @@ extension RuleEngine {
     package func nextDelivery(for notifier: DutyID, at stamp: Stamp) -> Delivery? {
         guard !exchange.isWaiting, !ledger.index.pending.isEmpty else { return nil }
         let time = siteTime(stamp)
-        let isCurrent: Bool = contact.isCurrent(now: stamp.sinceBoot)
+        let isInTouch: Bool = isolationDetector.isolation(at: stamp.sinceBoot).isInTouch
         // A further attempt would succeed just when the cable is back, and the message is no longer true.
-        let holdsFaults = !isCurrent && LastWords.hasFailedCutOffReport(notifier, ledger.index)
+        let holdsFaults = !isInTouch && LastWords.hasFailedCutOffReport(notifier, ledger.index)
         let queue = NotificationQueue(
             notifier, rules: rules, index: ledger.index, siteTime: time, recovering: faults.recoveries[notifier] ?? [:],
             holdsFaults: holdsFaults
@@ -139,7 +140,7 @@ extension RuleEngine {
             ledger.age(of: $0, run: run, siteTime: time, now: stamp.sinceBoot)
         }
         var delivery: Delivery? = queue.next
-        delivery?.needsQuickRetry = isCurrent && queue.hasRecentAlarm
+        delivery?.needsQuickRetry = isInTouch && queue.hasRecentAlarm
         return delivery
     }
 

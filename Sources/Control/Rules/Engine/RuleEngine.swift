@@ -46,9 +46,10 @@ package struct RuleEngine: Sendable {
     private var historyReader: HistoryReader = HistoryReader()
     private(set) var startedAt: Duration?
     private var ticks = TickSchedule()
-    private(set) var contact = Contact()
-    /// As last reported to the duties.
-    private var isCutOff = false
+    private(set) var isolationDetector: IsolationDetector = IsolationDetector()
+    private var provisional: ProvisionalEntries = ProvisionalEntries()
+    /// The value of ``Isolation/isInTouch`` that the duties have last got.
+    private var wasInTouch: Bool = true
     private(set) var saving: SaveMachine
     /// The timers of the alarms that each save includes, and when they were taken.
     private(set) var timers: (saved: SavedTimers, takenAt: Duration?)
@@ -60,6 +61,7 @@ package struct RuleEngine: Sendable {
     ///   - run: Random.
     ///   - saved: What an earlier run has saved.
     package init(name: String, run: UInt64, saved: [UInt8]?) {
+        assert(RuleTiming.fitsDuties, "the durations of the rules do not fit those of the duties")
         self.name = name
         self.run = run
         ledger = LedgerReplica(of: name)
@@ -80,20 +82,21 @@ package struct RuleEngine: Sendable {
     package mutating func step(_ event: Event, duties: DutyMachine, at stamp: Stamp) -> [Directive] {
         let now = stamp.sinceBoot
         exchange.setPeers(duties.presentPeers, now: now)
-        let hasPeers = exchange.hasInformedPeer || duties.knownPeers.isEmpty || !rules.isSite
-        let suspendedAt = contact.update(hasPeers: hasPeers, now: now)
-        let hasPaused = suspendedAt != nil || startedAt == nil
+        let change: IsolationDetector.Change = isolationDetector.advance(
+            to: now, duties, isSite: rules.isSite, hasInformedPeer: exchange.hasInformedPeer)
         startedAt = startedAt ?? now
-        if let suspendedAt { resume(suspendedAt: suspendedAt, hasPeers: !duties.presentPeers.isEmpty, now: now) }
+        if let suspendedAt: Duration = change.suspendedAt {
+            resume(suspendedAt: suspendedAt, hasPeers: !duties.presentPeers.isEmpty, now: now)
+        }
         let before = (all: ledger.revision, own: ledger.ownRevision, totals: derivation.revision)
         var step = Step(
             name: name, run: run, duties: duties, stamp: stamp, siteTime: siteTime(stamp),
             now: now, rules: rules, setpoints: setpoints, formerDuties: formerDuties,
             devicesWithOwnSwitched: devicesWithOwnSwitched,
-            contact: contact, awaitsPeer: exchange.isWaiting,
+            isolationDetector: isolationDetector, isolation: isolationDetector.isolation(at: now),
+            provisional: provisional, awaitsPeer: exchange.isWaiting,
             ledger: Swift.exchange(&ledger, with: LedgerReplica(of: name)))
-        alarms.reviewGuesses(&step)
-        faults.followContact(hasPaused: hasPaused, &step)
+        ProvisionalEntries.withdraw(after: change, &step)
         handle(event, &step)
         step.ledger.commit()
         step.ledger.stampEntries(now: now)
@@ -106,7 +109,8 @@ package struct RuleEngine: Sendable {
         setpoints = step.setpoints
         formerDuties = step.formerDuties
         devicesWithOwnSwitched = step.devicesWithOwnSwitched
-        contact = step.contact
+        isolationDetector = step.isolationDetector
+        provisional = step.provisional
         ledger = step.ledger
         if ledger.ownRevision != before.own || rules.isSite && derivation.revision != before.totals {
             exchange.markChanged()
@@ -185,7 +189,7 @@ package struct RuleEngine: Sendable {
         case .finished(let delivery, let isDelivered):
             let notifications = lastWords.recordFinished(delivery.ids, &step)
             if isDelivered { Outbox.recordDelivered(notifications, &step) }
-        case .answered: step.contact.answered(at: step.now, now: step.now)
+        case .answered: step.recordAnswer(at: step.now, isDevice: false)
         case .saved(let revision): saving.saved(revision: revision)
         case .tick: tick(&step)
         }
@@ -219,18 +223,18 @@ package struct RuleEngine: Sendable {
         alarms.setLimits(step)
     }
 
-    func diagnosis(_ rules: RuleSet, _ contact: Contact, _ index: LedgerIndex, now: Duration) -> Diagnosis {
+    func diagnosis(_ rules: RuleSet, _ isolation: Isolation, _ index: LedgerIndex) -> Diagnosis {
         Diagnosis(
-            gateway: name, rules: rules, values: values, drives: relays.drives, contact: contact,
+            gateway: name, rules: rules, values: values, drives: relays.drives, isolation: isolation,
             knownFailures: index.faults.compactMap(\.content.failure),
-            startedAt: startedAt ?? now, now: now)
+            startedAt: startedAt ?? isolation.now, now: isolation.now)
     }
 
     private mutating func recordFaults(among conditions: [Condition], _ step: inout Step) {
         // What the shell has got from the ledger is no new evidence.
         let echoes = FaultRecorder.unrepaired(in: step.index, of: name, step.rules)
         let observed = conditions.filter { condition in !echoes.contains { $0.text == condition.text } }
-        let diagnosis = diagnosis(step.rules, step.contact, step.index, now: step.now)
+        let diagnosis = diagnosis(step.rules, step.isolation, step.index)
         let armed = alarms.armedRules(step)
         alarmsWithoutNumbers = diagnosis.alarmsWithoutNumbers(among: armed)
         faults.recorder.record(observed + diagnosis.blindAlarms(among: armed), diagnosis, &step)
@@ -241,7 +245,7 @@ package struct RuleEngine: Sendable {
 
     /// Takes the timers of the alarms for the next save, if they have changed enough.
     private mutating func takeTimers(_ step: Step) {
-        let running: SavedTimers = alarms.timers(isFinal: false, step.index, step.contact, at: step.stamp)
+        let running: SavedTimers = alarms.timers(isFinal: false, step.index, step.isolation, at: step.stamp)
         guard !running.isSame(as: timers.saved) else { return }
         let length: Duration? = running.shortestLength.orEarlier(timers.saved.shortestLength)
         let pause: Duration = length.map { $0 / SavedTimers.savesPerLength } ?? SaveMachine.longestPause(limit: nil)
@@ -258,15 +262,15 @@ package struct RuleEngine: Sendable {
         alarms.incompleteResults = Set(derivation.conditions.map(\.subject))
         for rule in ended { endResult(of: rule, &step) }
         clockConditions = clock.conditions(at: step.stamp, of: name, presentPeers: step.duties.presentPeers)
-        if isCutOff == step.contact.isCurrent(now: step.now) {
-            isCutOff.toggle()
-            step.directives.append(.duties(.cutOff(isCutOff)))
+        if wasInTouch != step.isolation.isInTouch {
+            wasInTouch = step.isolation.isInTouch
+            step.directives.append(.duties(.cutOff(!wasInTouch)))
         }
         alarms.tick(values, &step)
         historyReader.requestNext(&alarms, &step)
         guard step.isInformed else { return }
         AlarmHandling.tick(&step)
-        let diagnosis = diagnosis(step.rules, step.contact, step.index, now: step.now)
+        let diagnosis = diagnosis(step.rules, step.isolation, step.index)
         faults.tick(diagnosis, &step)
         outbox.review(&step)
         lastWords.correct(&step)

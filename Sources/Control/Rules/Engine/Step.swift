@@ -18,7 +18,12 @@ struct Step {
     var formerDuties: Set<DutyID>
     /// Devices that send a metric `switched` themselves. It takes the place of their ``RelaySeries``.
     var devicesWithOwnSwitched: Set<DeviceID>
-    var contact: Contact
+    /// Change it only with ``recordAnswer(at:isDevice:)`` and ``updateIsolationVerdict(hasLostNetwork:)``.
+    var isolationDetector: IsolationDetector
+    /// How far this board is cut off. It is computed at the beginning of the step, and again only if the event of the
+    /// step brings new evidence.
+    var isolation: Isolation
+    var provisional: ProvisionalEntries
     /// `true` while a peer that has just become present may know better.
     var awaitsPeer: Bool
     var ledger: LedgerReplica
@@ -76,18 +81,38 @@ struct Step {
             text: members["text"] ?? "")
     }
 
+    /// The faults that this gateway has recorded.
+    var ownFaults: [LedgerIndex.Item<Fault>] { index.faults.filter { $0.entry.author == name } }
+
+    // MARK: Isolation
+
+    /// Records that something on the network has answered at `time`.
+    ///
+    /// - Parameter isDevice: `true` for a sensor or a relay.
+    mutating func recordAnswer(at time: Duration, isDevice: Bool) {
+        isolationDetector.recordAnswer(at: time, isDevice: isDevice, now: now)
+        isolation = isolationDetector.isolation(at: now)
+    }
+
+    /// Decides whether the board is cut off. See ``IsolationDetector/updateVerdict(now:hasLostNetwork:)``.
+    mutating func updateIsolationVerdict(hasLostNetwork: (Duration) -> Bool) {
+        let change: IsolationDetector.Change = isolationDetector.updateVerdict(now: now, hasLostNetwork: hasLostNetwork)
+        isolation = isolationDetector.isolation(at: now)
+        if change.hasIsolationEnded { ProvisionalEntries.withdrawFaults(&self) }
+    }
+
     // MARK: Peers
 
     /// `true` once this gateway has learned what its peers know.
     var isInformed: Bool { !duties.isLearning && !awaitsPeer }
 
     /// The time until which silence of the series was real silence. No peer knows more of the devices of this board.
-    func heardUntil(_ source: SiteSeries) -> Duration { source.board == name ? now : contact.heardUntil(now: now) }
+    func heardUntil(_ source: SiteSeries) -> Duration { source.board == name ? now : isolation.heardUntil }
 
     /// `true` if an output of this board depends on a series that it cannot hear any more. No peer can switch it
     /// instead.
     func isBlind(_ relay: Relay, to source: SiteSeries) -> Bool {
-        !relay.isShared && source.board != name && contact.isDeaf(now: now)
+        !relay.isShared && source.board != name && isolation.hearsNothing
     }
 
     func decides(_ duty: DutyID) -> Bool { duties.holds(duty) && !awaitsPeer }

@@ -1,15 +1,13 @@
 /// Decides when the rules need their next tick: after an event, at a deadline, and often enough to notice a suspension.
 struct TickSchedule: Sendable {
     private static let shortestPause = Duration.milliseconds(250)
-    /// Far below ``SuspensionDetector/threshold``.
-    private static let longestPause = Duration.seconds(1)
 
     private var last = Duration.zero
     private(set) var next = Duration.zero
 
     mutating func ticked(at now: Duration, deadline: Duration?) {
         last = now
-        let latest = now + Self.longestPause
+        let latest = now + RuleTiming.longestTickPause
         next = max(now + Self.shortestPause, min(deadline ?? latest, latest))
     }
 

@@ -15,7 +15,7 @@ package struct Diagnosis: Sendable {
     let rules: RuleSet
     let values: CurrentValues
     let drives: [RelayDrive]
-    let contact: Contact
+    let isolation: Isolation
     /// Those in the ledger.
     let knownFailures: [EquipmentFailure]
     let startedAt: Duration
@@ -144,7 +144,7 @@ package struct Diagnosis: Sendable {
         if let drive = relay(of: need.series) { return [absence(of: drive)].compactMap(\.self) }
         let entries = entries ?? values[need.series]
         let failed = entries.filter { entry in
-            let isUnheard = entry.newest?.source.board != gateway && contact.isDeaf(now: now)
+            let isUnheard = entry.newest?.source.board != gateway && isolation.hearsNothing
             return isUnheard || entry.health.loss != nil
                 || entry.health.usableAt.map { now - $0 > need.maximumAge } ?? true
         }

@@ -34,6 +34,9 @@ struct Fault: Hashable, Sendable {
 
     func isOfKind(_ kinds: ConditionKind...) -> Bool { kinds.contains { $0.code == code } }
 
+    /// `true` for the fault of ``cutOff(_:for:)``.
+    var isCutOff: Bool { failure?.kind == .cutOff }
+
     var isOfUplink: Bool { isOfKind(.sinkUnavailable, .backlogGrowing, .notifierFailing) }
 
     /// `true` if a board without its network would have it too.

@@ -24,10 +24,6 @@ struct FaultMachine: Sendable {
     static let name = "(faults)"
 
     private static let listedCodes = 32
-    /// The next holder of a duty has found its fault within this time.
-    private static let handOverTime = RelayDrive.patience + .seconds(20)
-    /// The end of a fault waits at least this long for the faults that have begun with it.
-    private static let gatherTime = Duration.seconds(30)
     /// Uplinks often fail for some minutes, and nothing is lost by that.
     private static let uploadFactor = 10
     /// A board that is cut off outwaits the restart of a router. If only its cable is out, its peers report that.
@@ -40,20 +36,8 @@ struct FaultMachine: Sendable {
     private(set) var recoveries: [DutyID: [Fault.ID: Duration]] = [:]
     /// The holder of each shared relay, and since when it is that one.
     private var holders: [String: (gateway: String?, changedAt: Duration)] = [:]
-    private var peers: [String] = []
-    private var lostPeerAt: Duration?
     /// Tells a removed peer from one of an early version, which has no duties and so is never a known peer.
     private var everKnownPeers: Set<String> = []
-
-    /// Call it before each step.
-    ///
-    /// - Parameter hasPaused: `true` after a start or a suspension.
-    mutating func followContact(hasPaused: Bool, _ step: inout Step) {
-        recorder.followContact(hasPaused: hasPaused, &step)
-        guard peers != step.duties.presentPeers else { return }
-        if peers.isEmpty { Self.withdrawGuesses(&step) }
-        if !exchange(&peers, with: step.duties.presentPeers).allSatisfy(step.isPresent) { lostPeerAt = step.now }
-    }
 
     mutating func tick(_ diagnosis: Diagnosis, _ step: inout Step) {
         followDuties(step)
@@ -131,12 +115,12 @@ struct FaultMachine: Sendable {
         return current.filter { entry, fault in
             let isAboutItself = fault.isOfKind(.notifierFailing, .notifierBudgetUsed) && fault.subject == notifier.name
             return !told.contains(fault.id) && !isAboutItself && !Self.isSilenced(fault, step.index)
-                && recorder.isConfirmed(entry, step) && !(recorder.isCutOff && fault.mayComeFromIsolation)
+                && recorder.isConfirmed(entry, step) && !(step.isolation.isCutOff && fault.mayComeFromIsolation)
                 && !Self.isReportedAsSilence(fault, to: notifier, step)
         }.distinct(by: \.content.id).map { entry, fault in
             let age = step.age(of: entry)
             var wait = Self.delay(of: fault, at: notifier) - age
-            if let failure = fault.failure, failure.kind == .silent, let deafUntil = recorder.deafUntil,
+            if let failure = fault.failure, failure.kind == .silent, let deafUntil = step.isolation.lastDeafAt,
                 step.now - age - failure.initialDuration <= deafUntil + .seconds(1)
             {
                 wait = max(wait, deafUntil + failure.reportTime - step.now)
@@ -184,7 +168,7 @@ struct FaultMachine: Sendable {
         let begun = incidents.flatMap { incident in
             incident.symptoms.map { Self.markNotified($0, as: incident.headline, to: notifier, &step) }
         }
-        let isGuess = recorder.isCutOff || step.contact.doubts(valueOf: .zero)
+        let isGuess = step.isolation.isCutOff || step.isolation.mayBeIsolated
         Self.send(
             begun + Self.failedPartners(of: begun, among: told, step.rules), isActive: true,
             lasted: incidents.map(\.cause.lasted).max(), isGuess: isGuess, to: notifier, &step)
@@ -225,26 +209,6 @@ struct FaultMachine: Sendable {
         return fault
     }
 
-    /// Withdraws the undelivered faults from the time in which this gateway received nothing. People get the end of
-    /// that outage instead.
-    private static func withdrawGuesses(_ step: inout Step) {
-        for (entry, guess) in step.index.pending where guess.isGuess && entry.author == step.name {
-            let told = step.index.toldFaults.filter { item in
-                item.entry.author == step.name && item.content.notifier == guess.notifier
-                    && guess.faults.contains { $0.text == item.content.fault.text }
-            }
-            let attempts = step.index.sent.filter {
-                $0.content.notifier == guess.notifier && $0.content.members["id"] == guess.members["id"]
-            }
-            step.remove([entry] + told.map(\.entry) + attempts.map(\.entry))
-            if guess.primary == nil {
-                let absence = Fault.cutOff(step.name, for: step.age(of: entry) + (guess.lasted ?? .zero))
-                step.add(.toldFault(absence, notifier: guess.notifier))
-            }
-            step.ledger.commit()
-        }
-    }
-
     // MARK: Ends
 
     /// - Parameter since: The ``recoveries`` of the last tick.
@@ -270,7 +234,7 @@ struct FaultMachine: Sendable {
             let patience: Duration = Self.patience(of: incident.all[0].symptom, with: lasting, notifier, diagnosis)
             if overTime >= max(calmTime, patience) { isDue = true }
             // Any other end goes along with one that is due, unless its fault keeps returning.
-            guard overTime >= calmTime || calmTime <= FaultRecorder.endTime else { continue }
+            guard overTime >= calmTime || calmTime <= RuleTiming.faultEndTime else { continue }
             ending.append(incident)
             repairedAt = (starts.map(\.1) + [repairedAt].compactMap(\.self)).max()
         }
@@ -388,16 +352,17 @@ struct FaultMachine: Sendable {
         if Self.isOfReturnedPeer(fault, step) { return false }
         if fault.isOfKind(.peerMissing), step.duties.isAway(fault.subject) { return true }
         if current.contains(where: { $0.content.hasSameCondition(as: fault) }) { return true }
-        if fault.gateway != step.name, recorder.isCutOff { return true }
+        if fault.gateway != step.name, step.isolation.isCutOff { return true }
         if let relay = FaultRecorder.sharedRelay(code: fault.code, subject: fault.subject, step.rules),
             !step.duties.knownPeers.isEmpty, let changedAt = holders[relay.device]?.changedAt,
-            step.now - changedAt < Self.handOverTime
+            step.now - changedAt < RuleTiming.faultHandoverTime
         {
             return true
         }
         // After a start or a takeover, a gateway must try for a while before it has the fault again.
-        let changes = [recorder.deafUntil, fault.gateway == nil ? lostPeerAt : nil].compactMap(\.self)
-        let searchTime = min(Self.handOverTime, max(notifier.faultDelay ?? .zero, FaultRecorder.endTime))
+        let changes = [step.isolation.lastDeafAt, fault.gateway == nil ? step.isolation.lastPeerLossAt : nil]
+            .compactMap(\.self)
+        let searchTime = min(RuleTiming.faultHandoverTime, max(notifier.faultDelay ?? .zero, RuleTiming.faultEndTime))
         return changes.contains { step.now - $0 < searchTime }
     }
 
@@ -412,9 +377,9 @@ struct FaultMachine: Sendable {
                 || areBothAbsent && cause.beganWith(other)
             if isOfSameEvent {
                 let reportTime: Duration = other.fault.failure.map(diagnosis.timeForNextValue) ?? .zero
-                return max(gatherTime, delay(of: other.fault, at: notifier), reportTime)
+                return max(RuleTiming.endGatherTime, delay(of: other.fault, at: notifier), reportTime)
             }
-            return cause.beganWith(other) ? min(gatherTime, notifier.faultDelay ?? .zero) : .zero
+            return cause.beganWith(other) ? min(RuleTiming.endGatherTime, notifier.faultDelay ?? .zero) : .zero
         }.max() ?? .zero
     }
 
@@ -427,7 +392,7 @@ struct FaultMachine: Sendable {
                 && event.text.contains(cause.text)
         }
         if notifier.policy.summarizes, beginnings >= Outbox.flappingCount { return NotificationQueue.calmTime }
-        return min(FaultRecorder.endTime, notifier.faultDelay ?? .zero)
+        return min(RuleTiming.faultEndTime, notifier.faultDelay ?? .zero)
     }
 
     // MARK: Messages

@@ -9,31 +9,16 @@ import Model
 /// | any other | when two looks at the conditions have not found it |
 /// | that isolation can cause | also when a board that has heard nothing finds its peers again |
 struct FaultRecorder: Sendable {
-    private enum Connectivity {
-        case withPeers
-        case alone(since: Duration)
-        /// Its devices have vanished with its peers, so the fault is probably its own.
-        case cutOff(since: Duration)
-    }
-
     /// A further device of a condition gets an entry only while the ledger has fewer than this.
     static let faultLimit: Int = 256
     /// The first entry of a condition has a higher limit, so that the sensors of one rule cannot hide another rule.
     private static let conditionLimit: Int = 1024
-    /// Longer than the time between two looks.
-    static let endTime = Duration.seconds(15)
 
-    /// When this gateway has last been unable to hear: at its start, in a suspension, or without its network.
-    private(set) var deafUntil: Duration?
     /// `true` if the last look has found more faults than fit into the ledger.
     private(set) var isOverLimit: Bool = false
     private var lookedAt = Duration.zero
     /// When each of this gateway's faults was last among its conditions.
     private var lastSeen: [RuleLedger.EntryID: Duration] = [:]
-    private var connectivity = Connectivity.withPeers
-    private var wasInDoubt = false
-
-    var isCutOff: Bool { if case .cutOff = connectivity { true } else { false } }
 
     /// Returns a test for the series whose broker is lost, or from which this board is cut off.
     func unreachableSeries(_ step: Step) -> (SiteSeries) -> Bool {
@@ -44,7 +29,7 @@ struct FaultRecorder: Sendable {
                     outages.contains { $0.entry.author == peer && $0.content.subject == fault.subject }
                 }
         }.map { .broker($0.content.subject) }
-        return { [isCutOff, route = step.rules.route, gateway = step.name] source in
+        return { [isCutOff = step.isolation.isCutOff, route = step.rules.route, gateway = step.name] source in
             guard source.series.device != .derived, [nil, gateway].contains(source.board) else { return false }
             return isCutOff && source.board == nil
                 || lostBrokers.contains { $0 == route(source.series.device.rawValue) }
@@ -109,53 +94,21 @@ struct FaultRecorder: Sendable {
         }
     }
 
-    /// Call it before each step, so that peers never get what this gateway has only guessed.
-    ///
-    /// - Parameter hasPaused: `true` after a start or a suspension.
-    mutating func followContact(hasPaused: Bool, _ step: inout Step) {
-        if hasPaused {
-            deafUntil = step.now
-            // The time of the pause must not count towards `fault_delay`.
-            for (entry, var fault) in Self.own(step) where fault.mayComeFromIsolation {
-                fault.failure?.initialDuration += step.ledger.watchedAge(of: entry.id, now: step.now)
-                step.remove([entry])
-                step.add(.fault(fault))
-            }
-            step.ledger.commit()
-        }
-        guard step.duties.presentPeers.isEmpty, step.rules.isSite, !step.duties.knownPeers.isEmpty else {
-            if isCutOff || wasInDoubt { dropGuesses(&step) }
-            connectivity = .withPeers
-            wasInDoubt = false
-            return
-        }
-        if case .withPeers = connectivity { connectivity = .alone(since: step.now) }
-        wasInDoubt = step.contact.doubts(valueOf: .zero) && !step.duties.isLearning
-    }
-
-    private mutating func dropGuesses(_ step: inout Step) {
-        deafUntil = step.now
-        step.remove(
-            Self.own(step).filter { $0.content.mayComeFromIsolation || $0.content.failure?.kind == .cutOff }.map(
-                \.entry))
-        step.ledger.commit()
-    }
-
     mutating func record(_ conditions: [Condition], _ diagnosis: Diagnosis, _ step: inout Step) {
         removeRepaired(diagnosis, &step)
         var faults: [Fault] = conditions.filter { Self.isFault($0, step.rules) }
             .flatMap { diagnosis.traced(Self.fault(of: $0, step)) }.distinct(by: \.id)
         lookedAt = step.now
-        updateConnectivity(faults, &step)
-        if case .cutOff(let since) = connectivity { faults.append(.cutOff(step.name, for: step.now - since)) }
+        step.updateIsolationVerdict { [step] in Self.hasLostNetwork(faults, withPeersAt: $0, step) }
+        if let since = step.isolation.cutOffSince { faults.append(.cutOff(step.name, for: step.now - since)) }
         // A control that has waited for its sensor may now lack the time.
-        let outdated = Self.own(step).filter { _, old in
+        let outdated = step.ownFaults.filter { _, old in
             old.isOfKind(.controlUnable) && old.failure == nil
                 && faults.contains { $0.isSame(as: old) && $0.text != old.text }
         }
         step.remove(outdated.map(\.entry))
         step.ledger.commit()
-        let own = Self.own(step)
+        let own = step.ownFaults
         let present = Set(faults.map(\.id))
         let told: Set<Fault.ID> = Set(step.index.toldFaults.map(\.content.fault.id))
         var seen: [RuleLedger.EntryID: Duration] = [:]
@@ -168,7 +121,7 @@ struct FaultRecorder: Sendable {
             let lasts = present.contains(fault.id) || isCovered || !wasBrief && diagnosis.isWatched(fault)
             // An entry from before the start gets two looks too.
             let time = lasts ? step.now : lastSeen[entry.id] ?? step.now - .milliseconds(1)
-            if step.now - time >= Self.endTime { step.remove([entry]) } else { seen[entry.id] = time }
+            if step.now - time >= RuleTiming.faultEndTime { step.remove([entry]) } else { seen[entry.id] = time }
         }
         let entered = Set(own.map(\.content.id))
         var enteredConditions: Set<Fault.ID> = Set(own.map(\.content.conditionID))
@@ -184,33 +137,22 @@ struct FaultRecorder: Sendable {
         lastSeen = seen
     }
 
-    private mutating func updateConnectivity(_ faults: [Fault], _ step: inout Step) {
-        switch connectivity {
-        case .withPeers: break
-        case .alone(let since):
-            let lacksAddress = Self.own(step).contains { entry, fault in
-                fault.isOfKind(.siteAddressUnheld) && step.ledger.arrival(of: entry.id) ?? step.now > since
-            }
-            let lacksDevice = faults.compactMap(\.failure).contains {
-                $0.isAbsence && $0.board == nil && $0.initialDuration <= step.now - since + Symptom.spread
-            }
-            if step.contact.isDeaf(now: step.now), lacksAddress || lacksDevice { connectivity = .cutOff(since: since) }
-        case .cutOff(let since):
-            guard step.contact.deviceAnsweredAt > since else { return }
-            connectivity = .alone(since: since)
-            dropGuesses(&step)
+    /// Returns `true` if the virtual IP or a device of the site has vanished at about the same time as the peers.
+    private static func hasLostNetwork(_ faults: [Fault], withPeersAt since: Duration, _ step: Step) -> Bool {
+        let lacksAddress = step.ownFaults.contains { entry, fault in
+            fault.isOfKind(.siteAddressUnheld) && step.ledger.arrival(of: entry.id) ?? step.now > since
         }
+        let lacksDevice = faults.compactMap(\.failure).contains {
+            $0.isAbsence && $0.board == nil && $0.initialDuration <= step.now - since + Symptom.spread
+        }
+        return lacksAddress || lacksDevice
     }
 
     func removeRepaired(_ diagnosis: Diagnosis, _ step: inout Step) {
-        for (entry, fault) in Self.own(step) {
+        for (entry, fault) in step.ownFaults {
             let age = step.ledger.watchedAge(of: entry.id, now: step.now)
             if let failure = fault.failure, diagnosis.isRepaired(failure, age: age) { step.remove([entry]) }
         }
         step.ledger.commit()
-    }
-
-    private static func own(_ step: Step) -> [LedgerIndex.Item<Fault>] {
-        step.index.faults.filter { $0.entry.author == step.name }
     }
 }

@@ -48,6 +48,9 @@ struct LedgerIndex: Sendable {
         marks[key]?.last { $0.content == kind }?.entry
     }
 
+    /// Returns `true` if the alarm has a mark of this kind.
+    func has(_ kind: AlarmMark.Kind, _ key: AlarmKey) -> Bool { mark(kind, of: key) != nil }
+
     /// `true` if the relay has confirmed the state that the alarm wants.
     func isConfirmed(_ key: AlarmKey) -> Bool {
         guard let place = alarmPlaces[key] else { return false }

@@ -141,7 +141,7 @@ struct LastWords: Sendable {
         if let key = sent.alarm {
             guard let alarm: ActiveAlarm = step.index.alarm(key) else { return false }
             // One part of a partition may have withheld an alarm that the other has delivered.
-            if sent.saysActive, step.index.mark(.withheld, of: key) != nil { return true }
+            if sent.saysActive, step.index.has(.withheld, key) { return true }
             return Outbox.isNotified(notifier, of: alarm, step.index, step.rules)
         }
         return step.index.toldFaults.contains { _, told in

@@ -16,10 +16,10 @@ struct Outbox: Sendable {
 
     /// `true` if the notifier has got the alarm, or will get it.
     static func isNotified(_ notifier: DutyID, of alarm: ActiveAlarm, _ index: LedgerIndex, _ rules: RuleSet) -> Bool {
-        guard index.mark(.withheld, of: alarm.key) == nil else { return false }
+        guard !index.has(.withheld, alarm.key) else { return false }
         if alarm.notifiers.contains(notifier) { return true }
         let rule = rules.alarms.first { $0.duty == alarm.key.duty }?.rule
-        let escalation = index.mark(.escalated, of: alarm.key) == nil ? [] : rule?.escalation ?? []
+        let escalation = !index.has(.escalated, alarm.key) ? [] : rule?.escalation ?? []
         return rules.duties(ofNotifiers: alarm.notifierNames + (rule?.notify ?? []) + escalation).contains(notifier)
     }
 

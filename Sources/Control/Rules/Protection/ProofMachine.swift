@@ -21,9 +21,6 @@ struct ProofMachine: Sendable {
         var wasOn: Bool
     }
 
-    /// A gateway that was suspended has yet to read what the sensor has sent meanwhile.
-    private static let longestStep = Duration.seconds(2)
-
     private var count: Count?
     private var evaluation = Evaluation()
 
@@ -83,7 +80,7 @@ struct ProofMachine: Sendable {
 
     private mutating func advanceCount(level: Bool?, _ times: RelayTimes, isReady: Bool, now: Duration) -> Count {
         var counted = count ?? Count(countedAt: now, wasOn: false)
-        let elapsed = min(now - exchange(&counted.countedAt, with: now), Self.longestStep)
+        let elapsed = min(now - exchange(&counted.countedAt, with: now), RuleTiming.longestCountedStep)
         if exchange(&counted.wasOn, with: level == true), level != nil {
             counted.whileOn += elapsed
         } else if isReady {

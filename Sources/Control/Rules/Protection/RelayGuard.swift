@@ -131,7 +131,7 @@ struct RelayGuard: Sendable {
     private mutating func noticeSuspension(now: Duration) {
         let hasResumed = suspensions.step(now: now) != nil
         guard hasResumed, relay.isShared || protections.deadManTimer != nil else { return }
-        if relay.isShared { catchesUpUntil = now + SuspensionDetector.threshold }
+        if relay.isShared { catchesUpUntil = now + RuleTiming.suspension }
         markLevelUnknown(now: now)
     }
 
@@ -207,7 +207,7 @@ struct RelayGuard: Sendable {
             return Hold(
                 obstacle: "it requires \(doubted), and waits for a current value after one that was beyond that")
         }
-        if relay.isShared, requirements.oldest.map(step.contact.doubts) == true {
+        if relay.isShared, requirements.oldest.map(step.isolation.mayLackValues) == true {
             return Hold(obstacle: RelayState.doubt)
         }
         return protections.interlock.lazy.compactMap { name in
@@ -225,7 +225,7 @@ struct RelayGuard: Sendable {
         // When the network returns, the first poll must come before the first write.
         // A needless off over MQTT would wait in its connection, and arrive then too.
         let awaitsNetwork =
-            (relay.isPolled || relay.isShared && !times.mayBeOn) && !step.contact.isCurrent(now: step.now)
+            (relay.isPolled || relay.isShared && !times.mayBeOn) && !step.isolation.isInTouch
         let awaitsReport = times.level == nil && (awaitsNetwork || !isQuestionOverdue(now: step.now))
         guard protections.minimumOn > .zero, isStarting || awaitsReport else { return nil }
         return Hold(obstacle: "it has not reported its state, which min_on needs", isWaiting: false)

@@ -127,8 +127,7 @@ struct TripMachine: Sendable {
             runTime = .zero
             return
         }
-        // A longer time was a peer's.
-        runTime += min(step.now - (since ?? step.now), .seconds(2))
+        runTime += min(step.now - (since ?? step.now), RuleTiming.longestCountedStep)
         guard runTime >= Self.recoveryTime else { return }
         step.remove(step.records(.tripped, of: relay).map(\.entry))
         if trip.content.count > 0 { step.addRecord(.recovered, of: relay, count: trip.content.count) }

@@ -83,7 +83,7 @@ struct ControlRun {
         let gap = max(.zero, elapsed - step.ledger.watchedAge(of: entry.id, now: step.now))
         let offTime =
             (position.past == .wasOff ? gap : .zero) + min(seen, position.offSince.map { step.now - $0 } ?? .zero)
-        let unheard = relay.isShared ? step.now - step.contact.heardUntil(now: step.now) : .zero
+        let unheard = relay.isShared ? step.now - step.isolation.heardUntil : .zero
         let isOverrun = phase?.state == .resting
         if offTime > Self.tolerance {
             count = .corrected

@@ -100,8 +100,6 @@ struct RelayDrive: Sendable {
     }
 
     private static let longestPause = Duration.seconds(30)
-    /// A relay that has not followed for this long has a fault.
-    static let patience = Duration.seconds(30)
 
     var relay: Relay
     var position: RelayPosition
@@ -367,7 +365,7 @@ struct RelayDrive: Sendable {
             if relay.isPolled, let awaitedSince: Duration = answers.awaitedSince { since = min(since, awaitedSince) }
             trouble = Trouble(isOn: pursuit.isOn, since: since, obstacle: obstacle)
         }
-        return trouble.flatMap { now - $0.since > max(Self.patience, relay.timeout) ? $0 : nil }
+        return trouble.flatMap { now - $0.since > max(RuleTiming.relayPatience, relay.timeout) ? $0 : nil }
     }
 
     func condition(now: Duration) -> Condition? {

@@ -69,7 +69,7 @@ struct RelayMachine: Sendable {
         guards[place].receive(report, &step)
         let relay = drives[place].relay
         switch report {
-        case .state where relay.isShared: step.contact.deviceAnswered(at: step.now, now: step.now)
+        case .state where relay.isShared: step.recordAnswer(at: step.now, isDevice: true)
         case .commanded:
             // A person's command supersedes what is only repeated.
             step.remove(switchings.all(of: relay, step).map(\.entry))
@@ -214,7 +214,7 @@ struct RelayMachine: Sendable {
         let ofRequests = requests.record(decision, &step)
         guards[place].isWantedOff = decision?.isOn == false
         let actions = drives[place].pursue(
-            goal, run: step.run, hasNetwork: step.contact.isCurrent(now: step.now), now: step.now)
+            goal, run: step.run, hasNetwork: step.isolation.isInTouch, now: step.now)
         perform(actions, at: place, for: decision, controls: requests.runningControls(under: decision), &step)
         askAndRenew(place, after: actions, &step)
         let isDoubted = isPursued && goal == nil
@@ -237,7 +237,7 @@ struct RelayMachine: Sendable {
         let relay = protector.relay
         let bases = requests.supporters(of: decision).map(\.basis)
         let isDoubted = bases.allSatisfy {
-            if case .controlValue(let time) = $0 { step.contact.doubts(valueOf: time) } else { false }
+            if case .controlValue(let time) = $0 { step.isolation.mayLackValues(after: time) } else { false }
         }
         if relay.isShared, decision.isOn != relay.safeLevel, !bases.isEmpty, isDoubted { return nil }
         let mayOnlyStayOn = protector.usesKeptValue || !bases.isEmpty && bases.allSatisfy { $0 == .keptValue }
@@ -295,7 +295,7 @@ struct RelayMachine: Sendable {
     /// switched.
     private func holdForPeers(_ place: Int, _ step: Step) -> RelayGuard.Hold? {
         guard drives[place].relay.isShared, let time = drives[place].returnedAt,
-            step.contact.expectsPeers(afterReturnAt: time, now: step.now)
+            step.isolation.expectsPeers(afterReturnAt: time)
         else { return nil }
         return RelayGuard.Hold(obstacle: RelayState.doubt)
     }

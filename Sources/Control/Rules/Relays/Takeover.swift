@@ -18,10 +18,6 @@ struct Takeover: Sendable {
         case answered
     }
 
-    /// Not every device answers the question of its dialect. This is longer than a gateway needs to miss its peers, and
-    /// shorter than ``RelayDrive/patience``.
-    private static let patience: Duration = .seconds(20)
-
     private var state: State = .over
 
     /// `true` while the relay must get no `on`.
@@ -53,8 +49,9 @@ struct Takeover: Sendable {
     ///
     /// - Parameter hasNetwork: `true` if a peer or another device answers this gateway.
     mutating func scheduleQuestion(to relay: Relay, hasNetwork: Bool, now: Duration) -> Bool {
-        // Nothing renews the timer meanwhile.
-        let patience: Duration = min(Self.patience, relay.protections.deadManTimer.map { $0 / 4 } ?? Self.patience)
+        // Not every device answers the question of its dialect, and nothing renews its timer meanwhile.
+        var patience: Duration = RuleTiming.takeoverQuestionTime
+        if let timer: Duration = relay.protections.deadManTimer { patience = min(patience, timer / 4) }
         switch state {
         case .due: state = .asked(first: now, last: now)
         case .asked(let first, _) where hasNetwork && now - first >= patience:

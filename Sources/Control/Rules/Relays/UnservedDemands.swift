@@ -41,7 +41,8 @@ struct UnservedDemands: Sendable {
                 step.directives.append(.command([demand.device, word], for: entry.id))
             }
             unserved[entry.id] = state
-            guard step.now - state.since > RelayDrive.patience, !confirmed.contains(entry.id) || demand.maintains else {
+            guard step.now - state.since > RuleTiming.relayPatience, !confirmed.contains(entry.id) || demand.maintains
+            else {
                 continue
             }
             let cause =
@@ -58,7 +59,7 @@ struct UnservedDemands: Sendable {
         switch entry.content {
         case .override(_, let length): step.age(of: entry) >= length + .seconds(86_400)
         case .release:
-            step.age(of: entry) > RelayDrive.patience
+            step.age(of: entry) > RuleTiming.relayPatience
                 && !step.rules.alarms.contains { $0.rule.clearCommand.first == demand.device }
         default: false
         }

@@ -82,7 +82,7 @@ struct Intake: Sendable {
     }
 
     private mutating func noticeSuspension(now: Duration) {
-        if detector?.step(now: now) != nil { suspension = now...now + SuspensionDetector.threshold }
+        if detector?.step(now: now) != nil { suspension = now...now + RuleTiming.suspension }
     }
 }
 

@@ -3,6 +3,7 @@ import GatewayCore
 import GatewayStatus
 import Model
 import Posix
+import Rules
 import Supervision
 import Uploads
 
@@ -11,8 +12,6 @@ import Uploads
 struct HealthWatch: Sendable {
     let source: StatusSource
     let manager: ServiceManager
-
-    private static let interval = Duration.seconds(10)
 
     /// Feeds the watchdog while the supervisors make progress. A hung disk does not stop them, so it is reported, and
     /// the gateway is not killed.
@@ -33,7 +32,7 @@ struct HealthWatch: Sendable {
         var received = await source.snapshot().core.ledger.total.received
         while true {
             let began = clock.now
-            try await clock.sleep(for: Self.interval)
+            try await clock.sleep(for: RuleTiming.faultCheckInterval)
             let status = await source.snapshot()
             if status.cluster != nil { await source.context.core.handle(.conditions(status.publishedConditions)) }
             await source.rules.report(status.conditions)
