@@ -32,7 +32,7 @@ struct RuleGoldenTests {
     @Test func `entries of alarms`() throws {
         let alarm = ActiveAlarm(
             key: key, source: source, isSilence: false, notifiers: [DutyID(3)], notifierNames: ["p"],
-            members: ["alarm": "a"], demand: demand, clearCommand: ["d", "off"])
+            message: NotificationMessage(alarm: "a"), demand: demand, clearCommand: ["d", "off"])
         try check(
             .alarm(alarm),
             """
@@ -58,7 +58,8 @@ struct RuleGoldenTests {
     }
 
     @Test func `entries of notifications`() throws {
-        var notification = SiteNotification(notifier: DutyID(3), notifierName: "p", alarm: key, members: ["k": "v"])
+        var notification = SiteNotification(
+            StoredNotification(notifier: DutyID(3), notifierName: "p", alarm: key, members: ["k": "v"]))
         try check(.notification(notification), "0103000000000000000170010200000000000000017301016f0100016b000176")
         try check(.sent(notification), "0203000000000000000170010200000000000000017301016f0100016b000176")
         notification.faults = [fault]
@@ -77,8 +78,31 @@ struct RuleGoldenTests {
             "site": "time", "id": "since", "active": "cleared", "info": "warning", "critical": "x",
         ]
         try check(
-            .sent(SiteNotification(notifier: DutyID(3), notifierName: "p", alarm: nil, members: members)),
+            StoredNotification(notifier: DutyID(3), notifierName: "p", members: members).deliveryRecord,
             "0203000000000000000170000a0f100102130001780d0e1112090a05060b0c03040708")
+    }
+
+    @Test func `each member of a notification has its field, and receivers get no notes`() {
+        let received = [
+            "alarm": "frost", "series": "air/t", "state": "active", "severity": "critical", "text": "farm: cold",
+            "value": "1.5", "unit": "°C", "limit": "2", "measured": "2027-01-04T03:10:00.000Z",
+            "since": "2027-01-04T03:11:00.000Z", "gateway": "north", "site": "farm", "time": "2027-01-04T03:12:00.125Z",
+            "id": "1-2", "fallback_for": "phone", "later": "x",
+        ]
+        let notes = [
+            "lasted": "60", "waited": "0", "still_wrong": "w", "guess": "true", "command_waits": "true",
+            "cause": "limit", "flapping": "true", "acknowledged": "true", "gather": "5", "sensor": "Air", "others": "3",
+        ]
+        let members = received.merging(notes) { $1 }
+        let notification = SiteNotification(
+            StoredNotification(notifier: DutyID(3), notifierName: "p", members: members))
+        #expect(notification.message.unknownMembers == ["later": "x"])
+        #expect(notification.message.members == received)
+        #expect(notification.stored.members == members)
+    }
+
+    @Test func `a message that counts for a budget`() throws {
+        try check(.budgetUse(notifier: DutyID(3)), "020300000000000000000000")
     }
 
     @Test func `entries of relays`() throws {
@@ -238,13 +262,18 @@ struct RuleGoldenTests {
     @Test func `the members of an unconfirmed message`() {
         var rules = LoneRules()
         let phone = LoneRules.duty("phone")
-        let delivery = Delivery(ids: [], members: ["id": "i", "text": "t"], isCritical: false, alarms: [], faults: [])
+        let delivery = Delivery(
+            ids: [], message: NotificationMessage(text: "t", id: "i"), isCritical: false, alarms: [], faults: [])
         // The second answer reads the record of the first one.
         rules.step(.responded(delivery, notifier: phone, .unknown(signatures: [35, 36])))
         rules.step(.responded(delivery, notifier: phone, .unknown(signatures: [300])))
         let members = ["?id": "i", "?text": "t", "order": "1", "attempts": "2", "signatures": "z 10 8c"]
-        let expected = SiteNotification(notifier: phone, notifierName: "phone", alarm: nil, members: members)
-        #expect(rules.machine.ledger.index.sent.map(\.content) == [expected])
+        let records = rules.machine.ledger.index.unconfirmed
+        #expect(records.map(\.content.stored.members) == [members])
+        #expect(
+            records.map(\.entry.content) == [
+                StoredNotification(notifier: phone, notifierName: "phone", members: members).deliveryRecord
+            ])
     }
 }
 

@@ -62,7 +62,8 @@ import Testing
         var rules = LoneRules()
         for (series, state) in [("a, b", "active"), ("a", "cleared")] {
             let members = ["id": state, "alarm": "(faults)", "series": series, "state": state]
-            let delivery = Delivery(ids: [], members: members, isCritical: false, alarms: [], faults: [])
+            let delivery = Delivery(
+                ids: [], message: NotificationMessage(members: members), isCritical: false, alarms: [], faults: [])
             rules.step(.responded(delivery, notifier: phone, page))
         }
         #expect(deliver(&rules, to: page, at: 9) == ["cleared", "cleared"])

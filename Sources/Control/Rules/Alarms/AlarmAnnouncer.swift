@@ -38,11 +38,13 @@ struct AlarmAnnouncer: Sendable {
             step.directives.append(.command(change.command, for: nil))
         }
         step.directives.append(.alarm(change))
-        step.record(alarm.members)
+        step.record(alarm.message)
         if !step.index.isSilenced(alarm) {
             let escalation = wasEscalated ? step.rules.duties(ofNotifiers: change.rule.escalation) : []
             let notifiers = alarm.notifiers + escalation.filter { !alarm.notifiers.contains($0) }
-            Outbox.notify(notifiers, alarm.members, about: key, notes: change.notes, &step)
+            var notes: NotificationNotes = alarm.notes
+            notes.digest = change.digestHints
+            Outbox.notify(notifiers, alarm.message, about: key, notes: notes, &step)
         } else if !wasNotified {
             step.add(.mark(AlarmMark(key: key, kind: .withheld)))
         }
@@ -52,7 +54,7 @@ struct AlarmAnnouncer: Sendable {
     func sendWaitingCommand(of key: AlarmKey, by rule: AlarmRule, _ step: inout Step) {
         guard let (entry, waiting) = step.index.alarms.first(where: { $0.content.key == key }) else { return }
         var alarm: ActiveAlarm = waiting
-        alarm.members[ActiveAlarm.commandWaitsKey] = nil
+        alarm.isCommandWaiting = false
         alarm.demand = Demand(rule.command, of: rule, preferring: key.owner ?? alarm.source?.board, step)
         alarm.demand?.maintains = rule.maintains
         if alarm.demand == nil, !rule.command.isEmpty { step.directives.append(.command(rule.command, for: nil)) }
@@ -66,11 +68,11 @@ struct AlarmAnnouncer: Sendable {
             change, key, of: source, as: rule.hasThreshold ? .beyondLimit : .silent, isServed: true, &step)
         guard notifies else { return }
         step.directives.append(.alarm(change))
-        step.record(alarm.members)
+        step.record(alarm.message)
         if step.index.isSilenced(alarm) {
             step.add(.mark(AlarmMark(key: key, kind: .withheld)))
         } else {
-            Outbox.notify(alarm.notifiers, alarm.members, about: key, &step)
+            Outbox.notify(alarm.notifiers, alarm.message, about: key, &step)
         }
     }
 
@@ -83,8 +85,8 @@ struct AlarmAnnouncer: Sendable {
                 && (step.duties.isOffered(former) || step.rules.notifiers.contains { $0.duty == former })
         }
         let wasNotified = !step.index.has(.withheld, key)
-        var notes: [String: String] = change.notes
-        if step.index.has(.acknowledged, key) { notes[SiteNotification.acknowledgedKey] = "true" }
+        var notes: NotificationNotes = NotificationNotes(digest: change.digestHints)
+        notes.digest.wasAcknowledged = step.index.has(.acknowledged, key)
         if [nil, step.name].contains(key.owner) {
             endAlarmsOfAbsentOwners(key, &step)
             store(change.metric, isActive: false, &step)
@@ -106,13 +108,13 @@ struct AlarmAnnouncer: Sendable {
                 Demand(device: claim.device, board: claim.board, isOn: safeLevel, source: "the end of \(claim.source)"),
                 &step)
         }
-        let members = change.members(now: step.now, wall: step.wall)
-        step.record(members)
-        if wasNotified { Outbox.notify(notifiers, members, about: key, notes: notes, &step) }
+        let message: NotificationMessage = change.message(now: step.now, wall: step.wall)
+        step.record(message)
+        if wasNotified { Outbox.notify(notifiers, message, about: key, notes: notes, &step) }
     }
 
     mutating func clearUnwatched(_ alarm: ActiveAlarm, _ step: inout Step) {
-        var rule = AlarmRule(members: alarm.members)
+        var rule = AlarmRule(namedIn: alarm.message)
         rule.clearCommand = alarm.clearCommand
         rule.escalation = formerEscalations[alarm.key.duty] ?? []
         let change = AlarmChange(
@@ -157,12 +159,11 @@ struct AlarmAnnouncer: Sendable {
         let rule = change.rule
         var demand = Demand(change.command, of: rule, preferring: key.owner ?? source?.board, step)
         demand?.maintains = rule.maintains
-        var members: [String: String] = change.members(now: step.now, wall: step.wall)
-        if change.isCommandWaiting { members[ActiveAlarm.commandWaitsKey] = "true" }
         let alarm = ActiveAlarm(
             key: key, source: source, isSilence: state == .silent,
             notifiers: step.rules.duties(ofNotifiers: rule.notify),
-            notifierNames: rule.notify, members: members, demand: demand,
+            notifierNames: rule.notify, message: change.message(now: step.now, wall: step.wall),
+            isCommandWaiting: change.isCommandWaiting, demand: demand,
             clearCommand: rule.clearCommand)
         let id = step.add(.alarm(alarm))
         if demand != nil, isServed { step.add(.confirmed(id)) }
@@ -184,10 +185,10 @@ struct AlarmAnnouncer: Sendable {
 }
 
 extension AlarmRule {
-    /// As much of a rule as its notification has.
-    init(members: [String: String]) {
-        self.init(name: members["alarm"] ?? "", series: "")
-        severity = Severity(rawValue: members["severity"] ?? "") ?? .warning
+    /// Makes a rule with the name and the severity from a message, to announce the end of an alarm without its rule.
+    init(namedIn message: NotificationMessage) {
+        self.init(name: message.alarm, series: "")
+        severity = message.severity ?? .warning
     }
 }
 

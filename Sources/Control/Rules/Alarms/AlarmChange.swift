@@ -39,25 +39,22 @@ package struct AlarmChange: Hashable, Sendable {
         return "\(isActive ? "ALARM" : "cleared") \(rule.name): \(subject)\(detail)"
     }
 
-    /// What the digest needs besides.
-    var notes: [String: String] {
-        guard let gatherTime else { return [:] }
-        let seconds = gatherTime.roundedUpToSeconds.components.seconds
-        return [SiteNotification.gatherKey: String(seconds), SiteNotification.sensorKey: title ?? series]
+    /// What a notifier for people needs to join this change with those of other silent sensors.
+    var digestHints: DigestHints {
+        guard let gatherTime else { return DigestHints() }
+        return DigestHints(gatherTime: gatherTime.roundedUpToSeconds, sensorTitle: title ?? series)
     }
 
-    /// The members of its notification, except those that name the sender.
-    func members(now: Duration, wall: UnixTime) -> [String: String] {
-        var members = [
-            "alarm": rule.name, "series": series, "state": isActive ? "active" : "cleared", "text": text,
-            "severity": rule.severity.rawValue,
-        ]
-        guard let measurement else { return members }
-        members["value"] = AlarmRule.text(of: measurement.value)
-        members["unit"] = measurement.unit
-        members["limit"] = rule.limit(near: measurement.value).map(AlarmRule.text)
-        members["measured"] = measurement.time.map { wall.earlier(by: now - $0).iso8601 }
-        return members
+    /// Returns the message of its notification, without the members that name the sender.
+    func message(now: Duration, wall: UnixTime) -> NotificationMessage {
+        var message: NotificationMessage = NotificationMessage(
+            alarm: rule.name, series: series, state: isActive ? .active : .cleared, severity: rule.severity, text: text)
+        guard let measurement else { return message }
+        message.value = AlarmRule.text(of: measurement.value)
+        message.unit = measurement.unit
+        message.limit = rule.limit(near: measurement.value).map(AlarmRule.text)
+        message.measuredAt = measurement.time.map { wall.earlier(by: now - $0) }
+        return message
     }
 }
 

@@ -104,17 +104,15 @@ enum AlarmHandling {
         }
         recipients += addedNotifiers(of: alarm, entry, by: rule, &step).filter { !recipients.contains($0) }
         guard !recipients.isEmpty else { return }
-        var members = alarm.members
-        members["since"] = entry.time.iso8601
-        let time = step.age(of: entry).wholeUnits.text
-        members["text"] = "\(alarm.members["text"] ?? "") (\(time) ago; \(reminder))"
-        var notes: [String: String] = [:]
+        var message: NotificationMessage = alarm.message
+        message.activeSince = entry.time
+        message.text += " (\(step.age(of: entry).wholeUnits.text) ago; \(reminder))"
+        var notes: NotificationNotes = alarm.notes
         if alarm.isSilence, let source: SiteSeries = alarm.source {
-            notes[SiteNotification.gatherKey] = "0"
-            notes[SiteNotification.sensorKey] =
-                step.rules.catalogue.title(of: source.series, on: source.board) ?? key.subject
+            notes.digest.gatherTime = .zero
+            notes.digest.sensorTitle = step.rules.catalogue.title(of: source.series, on: source.board) ?? key.subject
         }
-        Outbox.notify(recipients, members, about: key, notes: notes, &step)
+        Outbox.notify(recipients, message, about: key, notes: notes, &step)
     }
 
     /// Those that an edit has given to an active alarm. The history records that they have got it.
@@ -137,7 +135,7 @@ enum AlarmHandling {
             let isInherited = step.index.pending.contains { _, waiting in
                 waiting.alarm == alarm.key
                     && (waiting.notifier == notifier.duty
-                        || !rule.notify.contains(waiting.notifierName) && waiting.primary == nil)
+                        || !rule.notify.contains(waiting.notifierName) && !waiting.isFallbackCopy)
             }
             if !isInherited { added.append(notifier.duty) }
         }
@@ -147,13 +145,13 @@ enum AlarmHandling {
     // MARK: History
 
     static func notifyHistory(_ change: AlarmChange, _ step: inout Step) {
-        var members = change.members(now: step.now, wall: step.wall)
-        members["state"] = "history"
-        members["text"] =
-            "history \(change.rule.name): \(change.series) \(change.detail), at \(members["measured"] ?? "")"
-        step.record(members)
+        var message: NotificationMessage = change.message(now: step.now, wall: step.wall)
+        let time: String = message.measuredAt?.iso8601 ?? ""
+        message.state = .history
+        message.text = "history \(change.rule.name): \(change.series) \(change.detail), at \(time)"
+        step.record(message)
         guard !step.index.isSilenced(change.rule.name), !step.index.isSilenced(change.metric) else { return }
-        Outbox.notify(step.rules.duties(ofNotifiers: change.rule.notify), members, about: nil, &step)
+        Outbox.notify(step.rules.duties(ofNotifiers: change.rule.notify), message, about: nil, &step)
     }
 }
 

@@ -658,6 +658,6 @@ struct AlarmMachine: Sendable {
 extension ActiveAlarm {
     /// Without a site, earlier versions saved neither the series nor the cause. Only their silences have no value.
     fileprivate func state(under rule: AlarmRule) -> AlarmState {
-        isSilence || source == nil && members["value"] == nil && rule.silence != nil ? .silent : .beyondLimit
+        isSilence || source == nil && message.value == nil && rule.silence != nil ? .silent : .beyondLimit
     }
 }

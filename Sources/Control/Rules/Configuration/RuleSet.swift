@@ -109,5 +109,8 @@ package struct RuleSet: Sendable {
         }
     }
 
+    /// Returns the notifier with this duty; `nil` if this gateway does not have it.
+    func notifier(_ duty: DutyID) -> Notifier? { notifiers.first { $0.duty == duty } }
+
     func duties(ofNotifiers names: [String]) -> [DutyID] { notifiers.filter { names.contains($0.name) }.map(\.duty) }
 }

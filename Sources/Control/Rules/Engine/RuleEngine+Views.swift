@@ -8,8 +8,8 @@ package struct AlarmView: Hashable, Sendable {
     /// The gateway that has raised it.
     package let gateway: String
     package let since: UnixTime
-    /// Those of its first notification.
-    package let members: [String: String]
+    /// The message of its beginning.
+    package let message: NotificationMessage
     package let acknowledgedAt: UnixTime?
     package let isSilenced: Bool
     package let isEscalated: Bool
@@ -106,7 +106,7 @@ extension RuleEngine {
         let index = ledger.index
         return index.alarms.map { entry, alarm in
             AlarmView(
-                metric: alarm.metric, gateway: entry.author, since: entry.time, members: alarm.members,
+                metric: alarm.metric, gateway: entry.author, since: entry.time, message: alarm.message,
                 acknowledgedAt: index.mark(.acknowledged, of: alarm.key)?.time, isSilenced: index.isSilenced(alarm),
                 isEscalated: index.has(.escalated, alarm.key))
         }
@@ -132,7 +132,7 @@ extension RuleEngine {
         let time = siteTime(stamp)
         let isInTouch: Bool = isolationDetector.isolation(at: stamp.sinceBoot).isInTouch
         // A further attempt would succeed just when the cable is back, and the message is no longer true.
-        let holdsFaults = !isInTouch && LastWords.hasFailedCutOffReport(notifier, ledger.index)
+        let holdsFaults = !isInTouch && LastNotifications.hasFailedCutOffReport(notifier, ledger.index)
         let queue = NotificationQueue(
             notifier, rules: rules, index: ledger.index, siteTime: time, recovering: faults.recoveries[notifier] ?? [:],
             holdsFaults: holdsFaults

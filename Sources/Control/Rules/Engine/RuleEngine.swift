@@ -8,7 +8,7 @@ package import Model
 ///     Intake ─▶ CurrentValues ─┬▶ AlarmMachine ─▶ Demands ─▶ RelayMachine
 ///                     ▲        ├▶ DerivationMachine             ▲
 ///      peers ─────────┘        └────────────────────────────────┘
-///     AlarmMachine, FaultMachine ─▶ Outbox ─▶ NotificationQueue ─▶ LastWords
+///     AlarmMachine, FaultMachine ─▶ Outbox ─▶ NotificationQueue ─▶ LastNotifications
 ///
 /// In a site, gateways send each other the readings that any rule reads, so each can take over any duty. Without a
 /// site, each gateway decides for the series that it stores, and gets those of others from the copies of their logs.
@@ -42,7 +42,7 @@ package struct RuleEngine: Sendable {
     /// `true` if a relay may need another state because of a value of this step.
     var hasNewValues = false
     private var setpoints: [String: String] = [:]
-    private var lastWords = LastWords()
+    private var lastNotifications: LastNotifications = LastNotifications()
     private var historyReader: HistoryReader = HistoryReader()
     private(set) var startedAt: Duration?
     private var ticks = TickSchedule()
@@ -177,7 +177,7 @@ package struct RuleEngine: Sendable {
             step.author = nil
         case .message(let bytes, let peer): receive(bytes, from: peer, &step)
         case .sending(let delivery, let ticket):
-            lastWords.recordSending(delivery.ids, &step)
+            lastNotifications.recordSending(delivery.ids, &step)
             // Its alarm must get its `cleared` after any power cut.
             if saving.maySaveAtOnce(now: step.now) {
                 step.durableDirectives.append(.answer(ticket: ticket, refusal: nil))
@@ -187,7 +187,7 @@ package struct RuleEngine: Sendable {
         case .responded(let delivery, let notifier, let responder):
             UnconfirmedMessages(of: notifier, step.index).record(delivery, answeredBy: responder, &step)
         case .finished(let delivery, let isDelivered):
-            let notifications = lastWords.recordFinished(delivery.ids, &step)
+            let notifications = lastNotifications.recordFinished(delivery.ids, &step)
             if isDelivered { Outbox.recordDelivered(notifications, &step) }
         case .answered: step.recordAnswer(at: step.now, isDevice: false)
         case .saved(let revision): saving.saved(revision: revision)
@@ -273,7 +273,7 @@ package struct RuleEngine: Sendable {
         let diagnosis = diagnosis(step.rules, step.isolation, step.index)
         faults.tick(diagnosis, &step)
         outbox.review(&step)
-        lastWords.correct(&step)
+        LastNotifications.correct(&step)
     }
 
     /// Returns why it cannot be done; `nil` for success.

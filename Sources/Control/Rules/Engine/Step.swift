@@ -74,12 +74,8 @@ struct Step {
         add(.event(AlarmEvent(state: state, alarm: alarm, series: series, text: text)))
     }
 
-    /// - Parameter members: Those of a notification.
-    mutating func record(_ members: [String: String]) {
-        record(
-            members["state"] ?? "", alarm: members["alarm"] ?? "", series: members["series"] ?? "",
-            text: members["text"] ?? "")
-    }
+    /// Adds a line to the history of alarms for a notification.
+    mutating func record(_ message: NotificationMessage) { add(.event(AlarmEvent(message))) }
 
     /// The faults that this gateway has recorded.
     var ownFaults: [LedgerIndex.Item<Fault>] { index.faults.filter { $0.entry.author == name } }

@@ -20,9 +20,6 @@ struct FaultMachine: Sendable {
     /// `wait` is the time until it is due.
     private typealias Unnotified = (symptom: Symptom, wait: Duration)
 
-    /// In place of an alarm's name.
-    static let name = "(faults)"
-
     private static let listedCodes = 32
     /// Uplinks often fail for some minutes, and nothing is lost by that.
     private static let uploadFactor = 10
@@ -156,7 +153,7 @@ struct FaultMachine: Sendable {
                 continue
             }
             Self.markNotified(symptom, as: headline, to: notifier, &step)
-            // ``LastWords`` would correct the end of its last occurrence.
+            // ``LastNotifications`` would correct the end of its last occurrence.
             let ends = step.index.sent.filter {
                 $0.content.notifier == notifier.duty && $0.content.faults.map(\.id) == [symptom.fault.id]
             }
@@ -388,7 +385,8 @@ struct FaultMachine: Sendable {
         // The recorder has waited for the others already.
         guard cause.failure != nil || cause.isOfKind(.peerMissing) else { return .zero }
         let beginnings = step.index.events.count { entry, event in
-            event.alarm == name && event.state == "active" && step.age(of: entry) < Outbox.flappingTime
+            event.alarm == NotificationMessage.faultsName && event.isBeginning
+                && step.age(of: entry) < Outbox.flappingTime
                 && event.text.contains(cause.text)
         }
         if notifier.policy.summarizes, beginnings >= Outbox.flappingCount { return NotificationQueue.calmTime }
@@ -415,24 +413,19 @@ struct FaultMachine: Sendable {
             $0.subject.isEmpty ? $0.code : "\($0.code) \($0.subject)"
         }.distinct
         let text = isActive ? FaultText(step.rules).beginning(of: faults) : FaultText(step.rules).end(of: faults)
-        var members = [
-            "alarm": name, "state": isActive ? "active" : "cleared", "severity": AlarmRule.Severity.warning.rawValue,
-            "series": codes.prefix(listedCodes).joined(separator: ", "), "text": text,
-        ]
-        if step.index.events.last?.content.text != text { step.record(members) }
+        var message = NotificationMessage(
+            alarm: NotificationMessage.faultsName, series: codes.prefix(listedCodes).joined(separator: ", "),
+            state: isActive ? .active : .cleared, severity: .warning, text: text)
+        var notes = NotificationNotes()
+        if step.index.events.last?.content.text != text { step.record(message) }
         if let lasted {
-            members["text"] = "\(text) (\(isActive ? "for" : "after") \((lasted - waited).wholeUnits.text))"
-            if waited > .zero { members[SiteNotification.waitedKey] = String(waited.components.seconds) }
-            members[SiteNotification.lastedKey] = String(lasted.components.seconds)
+            message.text += " (\(isActive ? "for" : "after") \((lasted - waited).wholeUnits.text))"
+            if waited > .zero { notes.waited = .seconds(waited.components.seconds) }
+            notes.lasted = .seconds(lasted.components.seconds)
         }
-        if !stillWrong.isEmpty {
-            let remainder: String = FaultText.joined(stillWrong)
-            members["text"]?.append(FaultText.remainder(remainder))
-            members[SiteNotification.stillWrongKey] = remainder
-        }
-        if isGuess, faults.contains(where: { $0.isOfKind(.peerMissing) || $0.mayComeFromIsolation }) {
-            members[SiteNotification.guessKey] = "true"
-        }
-        Outbox.notify([notifier.duty], members, about: nil, faults: faults, &step)
+        if !stillWrong.isEmpty { notes.stillWrong = FaultText.joined(stillWrong) }
+        message.text += FaultText.remainder(notes.stillWrong)
+        notes.isProvisional = isGuess && faults.contains { $0.isOfKind(.peerMissing) || $0.mayComeFromIsolation }
+        Outbox.notify([notifier.duty], message, about: nil, faults: faults, notes: notes, &step)
     }
 }

@@ -40,7 +40,7 @@ struct ProvisionalEntries: Sendable {
         guard let alarm: ActiveAlarm = step.index.alarm(key), !step.index.has(.acknowledged, key) else { return }
         let waiting = step.index.pending.filter { $0.content.alarm == key }
         let unsent = waiting.reversed().prefix(while: \.content.saysActive)
-        let isUnsentToAll: Bool = unsent.count { $0.content.primary == nil } >= alarm.notifiers.count
+        let isUnsentToAll: Bool = unsent.count { !$0.content.isFallbackCopy } >= alarm.notifiers.count
         guard !unsent.isEmpty, isUnsentToAll else { return }
         step.remove(unsent.map(\.entry))
         step.add(.mark(AlarmMark(key: key, kind: .withheld)))
@@ -65,17 +65,15 @@ struct ProvisionalEntries: Sendable {
     }
 
     private static func withdrawFaultNotifications(_ step: inout Step) {
-        for (entry, unsent) in step.index.pending where unsent.isGuess && entry.author == step.name {
+        for (entry, unsent) in step.index.pending where unsent.notes.isProvisional && entry.author == step.name {
             let told = step.index.toldFaults.filter { item in
                 item.entry.author == step.name && item.content.notifier == unsent.notifier
                     && unsent.faults.contains { $0.text == item.content.fault.text }
             }
-            let attempts = step.index.sent.filter {
-                $0.content.notifier == unsent.notifier && $0.content.members["id"] == unsent.members["id"]
-            }
+            let attempts = step.index.sent.filter { $0.content.isSameDelivery(as: unsent) }
             step.remove([entry] + told.map(\.entry) + attempts.map(\.entry))
-            if unsent.primary == nil {
-                let outage: Fault = .cutOff(step.name, for: step.age(of: entry) + (unsent.lasted ?? .zero))
+            if !unsent.isFallbackCopy {
+                let outage: Fault = .cutOff(step.name, for: step.age(of: entry) + (unsent.notes.lasted ?? .zero))
                 step.add(.toldFault(outage, notifier: unsent.notifier))
             }
             step.ledger.commit()

@@ -38,15 +38,21 @@ extension RuleLedger.Content {
             bytes.append(flag: alarm.isSilence)
             bytes.append(list: alarm.notifiers) { $0.append(duty: $1) }
             bytes.append(list: alarm.notifierNames) { $0.append(text: $1) }
-            bytes.append(members: alarm.members)
+            bytes.append(members: alarm.storedMembers)
             bytes.append(optional: alarm.demand) { $0.append(demand: $1) }
             bytes.append(list: alarm.clearCommand) { $0.append(text: $1) }
         case .notification(let notification):
             bytes.append(notification.faults.isEmpty ? 1 : 13)
-            bytes.append(notification: notification)
+            bytes.append(notification: notification.stored)
         case .sent(let notification):
             bytes.append(notification.faults.isEmpty ? 2 : 14)
-            bytes.append(notification: notification)
+            bytes.append(notification: notification.stored)
+        case .budgetUse(let notifier):
+            bytes.append(2)
+            bytes.append(notification: StoredNotification(notifier: notifier, notifierName: ""))
+        case .unconfirmed(let message):
+            bytes.append(2)
+            bytes.append(notification: message.stored)
         case .mark(let mark):
             bytes.append(3)
             bytes.append(key: mark.key)
@@ -100,16 +106,9 @@ extension RuleLedger.Content {
 
     fileprivate init(from reader: inout ByteReader) throws {
         switch try reader.byte() {
-        case 0:
-            self = try .alarm(
-                ActiveAlarm(
-                    key: reader.alarmKey(), source: reader.optional { try $0.siteSeries() }, isSilence: reader.flag(),
-                    notifiers: reader.list(limit: 512, "notifiers") { try $0.duty() },
-                    notifierNames: reader.list(limit: 512, "names") { try $0.words() }, members: reader.members(),
-                    demand: reader.optional { try $0.demand() },
-                    clearCommand: reader.list(limit: 3, "words") { try $0.words() }))
-        case 1: self = try .notification(reader.notification())
-        case 2: self = try .sent(reader.notification())
+        case 0: self = try .alarm(reader.activeAlarm())
+        case 1: self = try .notification(SiteNotification(reader.notification()))
+        case 2: self = try reader.notification().deliveryRecord
         case 3: self = try .mark(AlarmMark(key: reader.alarmKey(), kind: reader.choice()))
         case 4: self = try .silence(pattern: reader.words(), length: reader.duration())
         case 5:
@@ -130,8 +129,8 @@ extension RuleLedger.Content {
                 RelayState(
                     device: reader.words(), wanted: reader.optional { try $0.flag() }, reason: reader.optionalWords(),
                     reported: reader.optional { try $0.flag() }, obstacle: reader.optionalWords()))
-        case 13: self = try .notification(reader.notification(hasFaults: true))
-        case 14: self = try .sent(reader.notification(hasFaults: true))
+        case 13: self = try .notification(SiteNotification(reader.notification(hasFaults: true)))
+        case 14: self = try .sent(SiteNotification(reader.notification(hasFaults: true)))
         case 15: self = try .switched(reader.demand(), isRelease: reader.flag())
         default: throw FormatError.invalid("entry")
         }
@@ -220,7 +219,7 @@ extension [UInt8] {
         }
     }
 
-    fileprivate mutating func append(notification: SiteNotification) {
+    fileprivate mutating func append(notification: StoredNotification) {
         append(duty: notification.notifier)
         append(text: notification.notifierName)
         append(optional: notification.alarm) { $0.append(key: $1) }
@@ -262,6 +261,17 @@ extension ByteReader {
         try AlarmKey(duty: duty(), subject: words(), owner: optionalWords())
     }
 
+    fileprivate mutating func activeAlarm() throws -> ActiveAlarm {
+        var alarm: ActiveAlarm = try ActiveAlarm(
+            key: alarmKey(), source: optional { try $0.siteSeries() }, isSilence: flag(),
+            notifiers: list(limit: 512, "notifiers") { try $0.duty() },
+            notifierNames: list(limit: 512, "names") { try $0.words() }, message: NotificationMessage())
+        alarm.restore(from: try members())
+        alarm.demand = try optional { try $0.demand() }
+        alarm.clearCommand = try list(limit: 3, "words") { try $0.words() }
+        return alarm
+    }
+
     fileprivate mutating func members() throws -> [String: String] {
         Dictionary(try list(limit: 64, "members") { (try $0.memberWord(), try $0.memberWord()) }) { $1 }
     }
@@ -272,8 +282,8 @@ extension ByteReader {
         return place == 0 ? try words() : commonWords[place - 1]
     }
 
-    fileprivate mutating func notification(hasFaults: Bool = false) throws -> SiteNotification {
-        try SiteNotification(
+    fileprivate mutating func notification(hasFaults: Bool = false) throws -> StoredNotification {
+        try StoredNotification(
             notifier: duty(), notifierName: words(), alarm: optional { try $0.alarmKey() }, members: members(),
             faults: hasFaults ? list(limit: 1 << 16, "faults") { try $0.fault() } : [])
     }

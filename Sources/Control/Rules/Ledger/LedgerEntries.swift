@@ -15,22 +15,23 @@ struct ActiveAlarm: Hashable, Sendable {
     let key: AlarmKey
     let source: SiteSeries?
     let isSilence: Bool
-    /// They are also told of its end, whatever becomes of the rule.
+    /// The notifiers that have got its beginning. They get its end too, whatever becomes of the rule.
     let notifiers: [DutyID]
-    /// A notifier whose settings have changed has another duty.
+    /// The names of those notifiers. A notifier whose settings have changed has another duty, but the same name.
     let notifierNames: [String]
-    /// Those of its first notification.
-    var members: [String: String]
+    /// The message of its beginning, without the members that name the sender.
+    var message: NotificationMessage
+    /// `true` if the alarm has begun from a stored value, and its command waits for a live reading.
+    var isCommandWaiting: Bool = false
     /// The state in which it wants a relay.
     var demand: Demand?
-    /// For the case that its rule is removed.
-    var clearCommand: [String]
+    /// The `clear_command` of its rule, which is also needed after the rule is removed.
+    var clearCommand: [String] = []
 
-    /// Marks an alarm from a stored value whose command waits for a live reading.
-    static let commandWaitsKey: String = "command_waits"
-
-    var name: String { members["alarm"] ?? "" }
-    var isCommandWaiting: Bool { members[Self.commandWaitsKey] != nil }
+    /// The name of its rule.
+    var name: String { message.alarm }
+    /// The notes of each notification that repeats ``message``.
+    var notes: NotificationNotes { NotificationNotes(isCommandWaiting: isCommandWaiting) }
     /// Its metric in the device `(alarms)`.
     var metric: String { AlarmRule.metric(name: name, subject: key.subject) }
 
@@ -60,61 +61,16 @@ package struct AlarmEvent: Hashable, Sendable {
     package let alarm: String
     package let series: String
     package let text: String
+
+    /// `true` for the beginning of an alarm or of faults.
+    var isBeginning: Bool { state == NotificationMessage.State.active.rawValue }
 }
 
-/// A message for one notifier.
-package struct SiteNotification: Hashable, Sendable {
-    let notifier: DutyID
-    let notifierName: String
-    /// `nil` for history and for faults.
-    let alarm: AlarmKey?
-    package let members: [String: String]
-    /// Those that have begun or ended.
-    var faults: [Fault] = []
-
-    /// Marks a change of an alarm that has begun again and again.
-    static let flappingKey = "flapping"
-    /// Marks the copy for a fallback, and has the name of its primary.
-    static let primaryKey = "fallback_for"
-    /// For how many seconds its faults had lasted when it was made.
-    static let lastedKey = "lasted"
-    /// Marks faults of a gateway that heard nothing.
-    static let guessKey = "guess"
-    /// Marks the beginning or end of a silence, and has the seconds for which others are expected to follow.
-    static let gatherKey = "gather"
-    /// What people call the sensor of such a notification.
-    static let sensorKey = "sensor"
-    /// The number of further sensors that such a notification stands for.
-    static let othersKey: String = "others"
-    /// In the end of faults, the seconds for which that message has waited after their repair.
-    static let waitedKey: String = "waited"
-    /// In the end of faults, the sentences about the faults that last.
-    static let stillWrongKey: String = "still_wrong"
-    /// Marks the end of an alarm that somebody had acknowledged.
-    static let acknowledgedKey: String = "acknowledged"
-    /// No receiver gets these members.
-    static let internalKeys: [String] = [
-        flappingKey, lastedKey, guessKey, gatherKey, sensorKey, othersKey, stillWrongKey, acknowledgedKey,
-        waitedKey, ActiveAlarm.commandWaitsKey,
-    ]
-
-    var saysActive: Bool { members["state"] == "active" }
-    var isFlapping: Bool { members[Self.flappingKey] != nil }
-    var isReminder: Bool { members["since"] != nil }
-    var primary: String? { members[Self.primaryKey] }
-    var isGuess: Bool { members[Self.guessKey] != nil }
-    var lasted: Duration? { seconds(in: Self.lastedKey) }
-    var waited: Duration { seconds(in: Self.waitedKey) ?? .zero }
-    var gatherTime: Duration? { seconds(in: Self.gatherKey) }
-    var otherSensors: Int { members[Self.othersKey].flatMap { UInt16($0) }.map(Int.init) ?? 0 }
-    var wasAcknowledged: Bool { members[Self.acknowledgedKey] != nil }
-
-    private func seconds(in key: String) -> Duration? { members[key].flatMap { UInt32($0) }.map { .seconds($0) } }
-
-    /// `true` if both go to one notifier, and have an alarm or a fault in common.
-    func concernsSame(as other: SiteNotification) -> Bool {
-        notifier == other.notifier
-            && (alarm != nil && alarm == other.alarm || faults.contains { other.faults.contains(where: $0.isSame) })
+extension AlarmEvent {
+    /// Makes the line of the history for a notification.
+    init(_ message: NotificationMessage) {
+        self.init(
+            state: message.state?.rawValue ?? "", alarm: message.alarm, series: message.series, text: message.text)
     }
 }
 

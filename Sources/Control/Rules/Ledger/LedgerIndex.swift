@@ -12,8 +12,15 @@ struct LedgerIndex: Sendable {
     private(set) var marks: [AlarmKey: [Item<AlarmMark.Kind>]] = [:]
     private(set) var silences: [Item<(pattern: String, length: Duration)>] = []
     private(set) var events: [Item<AlarmEvent>] = []
+    /// The notifications that wait for their delivery.
     private(set) var pending: [Item<SiteNotification>] = []
+    /// The records of ``LastNotifications``.
     private(set) var sent: [Item<SiteNotification>] = []
+    /// The notifier of each message that counts for a budget.
+    private(set) var budgetUses: [Item<DutyID>] = []
+    private(set) var unconfirmed: [Item<UnconfirmedMessage>] = []
+    /// The entries of the three lists above, each with its notifier. They share one limit.
+    private(set) var deliveryRecords: [Item<DutyID>] = []
     private(set) var faults: [Item<Fault>] = []
     private(set) var toldFaults: [Item<(fault: Fault, notifier: DutyID)>] = []
     private(set) var releases: [Item<Demand>] = []
@@ -73,7 +80,15 @@ struct LedgerIndex: Sendable {
         case .silence(let pattern, let length): silences.append((entry, (pattern, length)))
         case .event(let event): events.append((entry, event))
         case .notification(let notification): pending.append((entry, notification))
-        case .sent(let notification): sent.append((entry, notification))
+        case .sent(let notification):
+            sent.append((entry, notification))
+            deliveryRecords.append((entry, notification.notifier))
+        case .budgetUse(let notifier):
+            budgetUses.append((entry, notifier))
+            deliveryRecords.append((entry, notifier))
+        case .unconfirmed(let message):
+            unconfirmed.append((entry, message))
+            deliveryRecords.append((entry, message.notifier))
         case .fault(let fault): faults.append((entry, fault))
         case .toldFault(let fault, let notifier): toldFaults.append((entry, (fault, notifier)))
         case .release(let demand): releases.append((entry, demand))

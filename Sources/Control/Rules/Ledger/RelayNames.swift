@@ -123,7 +123,9 @@ extension RuleLedger.Content {
         case .record(var record) where record.kind != .address:
             rename(&record.device, &record.board)
             return .record(record)
-        case .record, .mark, .silence, .event, .notification, .sent, .fault, .toldFault, .confirmed: return self
+        case .record, .mark, .silence, .event, .notification, .sent, .budgetUse, .unconfirmed, .fault, .toldFault,
+            .confirmed:
+            return self
         }
     }
 }

@@ -26,11 +26,14 @@ package struct RuleLedger: Hashable, Sendable {
         case mark(AlarmMark)
         case silence(pattern: String, length: Duration)
         case event(AlarmEvent)
-        /// No gateway has delivered it yet.
+        /// A notification that no gateway has delivered yet.
         case notification(SiteNotification)
-        /// It is the last that a gateway has begun to deliver about one fault, or one alarm of a site. After a
+        /// The last notification that a gateway has begun to deliver about one fault, or one alarm of a site. After a
         /// partition there may be several.
         case sent(SiteNotification)
+        /// One delivered message, which counts for the budget of the notifier.
+        case budgetUse(notifier: DutyID)
+        case unconfirmed(UnconfirmedMessage)
         case fault(Fault)
         /// The notifier has been told of the fault.
         case toldFault(Fault, notifier: DutyID)

@@ -18,10 +18,10 @@ struct Digest {
     let zone: TimeZoneRules
     let siteTime: Stamp
 
-    /// Returns the notifications that the message covers. It concerns the first topic, or all if they are late.
+    /// Returns a message and the notifications that it covers. It concerns the first topic, or all if they are late.
     ///
     /// - Parameter topics: At least one. Several must all be past.
-    func message(about topics: [Topic]) -> (items: [Item], members: [String: String]) {
+    func message(about topics: [Topic]) -> (items: [Item], message: NotificationMessage) {
         let isBacklog = topics.count > 1 && topics.contains { $0.first.age > Self.lateness }
         // People still take an alarm for active whose end is the first that waits.
         let ends = topics.filter { $0.subject != .history && !$0.first.content.saysActive }
@@ -29,17 +29,18 @@ struct Digest {
         let covered = isBacklog ? ends + others : [topics[0]]
         let items = covered.flatMap(\.items)
         let lines = covered.flatMap { self.lines(about: $0, isDated: isBacklog) }
-        var members = (covered[0].current.last ?? covered[0].last).content.members
+        var message: NotificationMessage = (covered[0].current.last ?? covered[0].last).content.message
         let more = lines.count > Self.listedEvents ? "; and \(lines.count - Self.listedEvents) more" : ""
         var text = lines.prefix(Self.listedEvents).joined(separator: "; ") + more
         if isBacklog {
             text = "\(lines.count) earlier events: " + text
-            members = members.filter { ["gateway", "site", "time", "id"].contains($0.key) }
-            members.merge(["alarm": "(summary)", "series": "", "state": "history", "severity": "info"]) { $1 }
+            message = NotificationMessage(
+                alarm: "(summary)", state: .history, severity: .info, gateway: message.gateway, site: message.site,
+                time: message.time, id: message.id)
         }
-        if items.count > 1 { members["id"] = "\(members["id"] ?? "")-\(items.count)" }
-        members["text"] = Self.prefix(of: items[0]) + text
-        return (items, members)
+        if items.count > 1 { message.id = Self.id(of: message, joining: items) }
+        message.text = items[0].content.message.senderPrefix + text
+        return (items, message)
     }
 
     private func lines(about topic: Topic, isDated: Bool) -> [String] {
@@ -50,30 +51,30 @@ struct Digest {
         }
     }
 
-    /// One message for the sensors of one rule that have fallen silent together, or have returned.
-    func message(aboutSilences topics: [Topic]) -> (items: [Item], members: [String: String]) {
+    /// Returns one message for the sensors of one rule that have fallen silent together, or have returned.
+    func message(aboutSilences topics: [Topic]) -> (items: [Item], message: NotificationMessage) {
         let items = topics.flatMap(\.items)
         let last = topics[0].last
-        var members = last.content.members
+        var message: NotificationMessage = last.content.message
         let sensors: String = FaultText.list(
-            topics.compactMap { $0.last.content.members[SiteNotification.sensorKey] },
-            unnamed: topics.reduce(0) { $0 + $1.last.content.otherSensors })
+            topics.compactMap { $0.last.content.notes.digest.sensorTitle },
+            unnamed: topics.reduce(0) { $0 + $1.last.content.notes.digest.otherSensors })
         let (word, state) = last.content.saysActive ? ("ALARM", "are silent") : ("cleared", "send again")
         let isReminder: Bool = items.allSatisfy(\.content.isReminder)
         let note: String? = isReminder ? AlarmHandling.reminder : remark(about: topics[0], isDated: false)
         let remark: String = note.map { " (\($0))" } ?? ""
-        members["text"] = "\(Self.prefix(of: last))\(word) \(members["alarm"] ?? ""): \(sensors) \(state)" + remark
-        members["id"] = "\(members["id"] ?? "")-\(items.count)"
-        return (items, members)
+        message.text = "\(message.senderPrefix)\(word) \(message.alarm): \(sensors) \(state)" + remark
+        message.id = Self.id(of: message, joining: items)
+        return (items, message)
     }
 
-    /// Only the last word about each fault counts. What is still wrong comes first.
+    /// Returns the lines about faults. Only the last notification about each fault counts, and lasting faults come first.
     private func lines(aboutFaults items: [Item], isDated: Bool) -> [String] {
-        let words = items.reversed().flatMap { item in item.content.faults.map { (fault: $0, item: item) } }
+        let latest = items.reversed().flatMap { item in item.content.faults.map { (fault: $0, item: item) } }
             .distinct(by: \.fault.id)
-        let lasting = words.filter(\.item.content.saysActive)
-        let ended = words.filter { !$0.item.content.saysActive }
-        let beginning = { (item: Item) in item.age + (item.content.lasted ?? .zero) }
+        let lasting = latest.filter(\.item.content.saysActive)
+        let ended = latest.filter { !$0.item.content.saysActive }
+        let beginning = { (item: Item) in item.age + (item.content.notes.lasted ?? .zero) }
         var lines: [String] = []
         if let age = lasting.map(\.item).map(beginning).max() {
             let since = siteTime.isTrusted ? "since \(time(ago: age))" : "for \(age.wholeUnits.text)"
@@ -81,12 +82,12 @@ struct Digest {
         }
         if let last = ended.first?.item {
             let first = items.filter { !$0.content.saysActive }.map(beginning).max() ?? last.age
-            let end: String = time(ago: last.age + last.content.waited)
+            let end: String = time(ago: last.age + (last.content.notes.waited ?? .zero))
             let span = first > last.age ? "from \(time(ago: first)) to \(end)" : date(of: last, isNeeded: isDated)
-            let remainder: String = FaultText.remainder(last.content.members[SiteNotification.stillWrongKey])
+            let remainder: String = FaultText.remainder(last.content.notes.stillWrong)
             lines.append(FaultText(rules).end(of: ended.map(\.fault)) + (span.map { " (\($0))" } ?? "") + remainder)
         }
-        // Those of a replaced notifier have only their texts.
+        // The notifications that have come from a replaced notifier have only their texts.
         return lines
             + items.reversed().filter(\.content.faults.isEmpty).map {
                 line($0, remark: date(of: $0, isNeeded: isDated))
@@ -99,11 +100,11 @@ struct Digest {
         let span = "from \(time(of: topic.first)) to \(time(of: topic.last))"
         if beginnings > 1 { return "it began \(beginnings) times \(span)" }
         if beginnings == 1, !last.saysActive {
-            let first = topic.first.content.members
-            let value = first["value"].map { ", at first \($0)" + (first["unit"].map { " " + $0 } ?? "") } ?? ""
+            let first = topic.first.content.message
+            let value = first.value.map { ", at first \($0)" + (first.unit.map { " " + $0 } ?? "") } ?? ""
             return topic.first.content.saysActive ? "active \(span)" + value : "it began once more \(span)"
         }
-        if last.isFlapping, last.saysActive, topic.last.age <= Self.lateness {
+        if last.notes.digest.isFlapping, last.saysActive, topic.last.age <= Self.lateness {
             return "it keeps changing; its end is told after \(NotificationQueue.calmTime.text) of calm"
         }
         return date(of: topic.last, isNeeded: isDated)
@@ -116,7 +117,7 @@ struct Digest {
 
     private func time(of item: Item) -> String { time(ago: item.age) }
 
-    /// `03:10`, with the date if that was on another day. `12 min ago` without a trusted clock.
+    /// Returns a time such as `03:10`, with the date if that was on another day. `12 min ago` without a trusted clock.
     private func time(ago age: Duration) -> String {
         guard siteTime.isTrusted else { return "\(age.wholeUnits.text) ago" }
         func local(_ time: UnixTime) -> String {
@@ -128,11 +129,12 @@ struct Digest {
     }
 
     private func line(_ item: Item, remark: String?) -> String {
-        (item.content.members["text"] ?? "").trimmingPrefix(Self.prefix(of: item)) + (remark.map { " (\($0))" } ?? "")
+        let message: NotificationMessage = item.content.message
+        return message.text.trimmingPrefix(message.senderPrefix) + (remark.map { " (\($0))" } ?? "")
     }
 
-    /// The sender, with which each text begins.
-    private static func prefix(of item: Item) -> String {
-        "\(item.content.members["site"] ?? item.content.members["gateway"] ?? ""): "
+    /// Returns the id of a message that joins several notifications. It changes when a further one joins.
+    private static func id(of message: NotificationMessage, joining items: [Item]) -> String {
+        "\(message.id ?? "")-\(items.count)"
     }
 }

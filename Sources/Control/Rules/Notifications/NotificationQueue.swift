@@ -3,8 +3,9 @@ import Model
 
 /// One message of a notifier, for one or more notifications.
 package struct Delivery: Sendable {
+    /// The entries of the notifications that it covers.
     package let ids: [RuleLedger.EntryID]
-    package let members: [String: String]
+    let message: NotificationMessage
     /// `true` if it concerns a critical alarm that is active.
     package let isCritical: Bool
     let alarms: Set<AlarmKey>
@@ -12,8 +13,11 @@ package struct Delivery: Sendable {
     /// `true` if a recent alarm waits, in this message or behind it, and no peer is likely to have delivered it.
     var needsQuickRetry: Bool = false
 
-    /// It is the same in all attempts.
-    package var id: String { members["id"] ?? "" }
+    /// Identifies the message for its receiver. It is the same in all attempts.
+    package var id: String { message.id ?? "" }
+
+    /// The message as its receiver gets it.
+    package var members: [String: String] { message.members }
 
     /// `true` for one of the ``UnconfirmedMessages``, which has left the queue.
     package var isRepeat: Bool { ids.isEmpty }
@@ -49,6 +53,13 @@ struct NotificationQueue {
             case alarm(AlarmKey)
             case faults
             case history
+
+            init(_ notification: SiteNotification) {
+                switch notification.alarm {
+                case let key?: self = .alarm(key)
+                case nil: self = notification.message.isAboutFaults ? .faults : .history
+                }
+            }
         }
 
         let subject: Subject
@@ -57,7 +68,7 @@ struct NotificationQueue {
         var first: Item { items[0] }
         var last: Item { items[items.count - 1] }
 
-        /// Those that say what is active now.
+        /// The notifications that describe something that is active now.
         var current: [Item] {
             guard subject == .faults else { return last.content.saysActive ? [last] : [] }
             return items.indices.filter { place in
@@ -68,10 +79,9 @@ struct NotificationQueue {
             }.map { items[$0] }
         }
 
-        /// `nil` unless it only has beginnings and ends of a silence.
+        /// The rule of the alarm, if the topic has only beginnings and ends of a silence; otherwise `nil`.
         var silentRule: DutyID? {
-            items.allSatisfy { $0.content.gatherTime != nil && !$0.content.isFlapping }
-                ? first.content.alarm?.duty : nil
+            items.allSatisfy(\.content.isJoinableSilence) ? first.content.alarm?.duty : nil
         }
 
         fileprivate var urgency: Urgency {
@@ -84,9 +94,9 @@ struct NotificationQueue {
         case critical, warning, info, past
 
         init(ofActive notification: SiteNotification) {
-            switch AlarmRule(members: notification.members).severity {
+            switch notification.message.severity {
             case .critical: self = .critical
-            case .warning: self = .warning
+            case .warning, nil: self = .warning
             case .info: self = .info
             }
         }
@@ -95,7 +105,7 @@ struct NotificationQueue {
     /// The end of a flapping alarm waits for this time without a change, so that people get fewer messages.
     static let calmTime = Duration.seconds(300)
     private static let longestHold = Duration.seconds(3600)
-    /// ``Outbox`` would drop some soon.
+    /// No more notifications of one alarm are held back, as ``QueueLimit`` would soon drop some.
     private static let mostHeld = 200
     /// Seconds matter to an alarm of this age. Later, they are not worth the traffic of more attempts.
     private static let recentTime: Duration = .seconds(900)
@@ -103,25 +113,26 @@ struct NotificationQueue {
     private let policy: NotifierPolicy
     private let rules: RuleSet
     private let siteTime: Stamp
-    /// Those that are due, the most urgent first.
+    /// The topics that are due, the most urgent first.
     private let topics: [(topic: Topic, urgency: Urgency)]
-    /// Also those that are not due.
+    /// The topics about silent sensors, also those that are not due.
     private let silences: [Topic]
-    /// The messages within the period of the budget.
-    private let used: Int
+    /// The number of messages that were sent within the period of the budget.
+    private let usedBudget: Int
 
-    /// - Parameter recovering: Has the told faults that are over.
+    /// - Parameters:
+    ///   - recovering: Has a key for each notified fault that is over, and whose end is not notified yet.
+    ///   - holdsFaults: `true` keeps all notifications about faults back.
     init(
         _ notifier: DutyID, rules: RuleSet, index: LedgerIndex, siteTime: Stamp, recovering: [Fault.ID: Duration] = [:],
         holdsFaults: Bool = false,
         age: (RuleLedger.Entry) -> Duration
     ) {
-        let policy = rules.notifiers.first { $0.duty == notifier }?.policy ?? NotifierPolicy()
+        let policy = rules.notifier(notifier)?.policy ?? NotifierPolicy()
         var all: [Topic] = []
         var places: [Topic.Subject: Int] = [:]
         for item in index.pending where item.content.notifier == notifier && !Outbox.isOvertaken(item, index) {
-            let isFault = item.content.members["alarm"] == FaultMachine.name
-            let subject = item.content.alarm.map(Topic.Subject.alarm) ?? (isFault ? .faults : .history)
+            let subject: Topic.Subject = Topic.Subject(item.content)
             if places[subject] == nil {
                 places[subject] = all.count
                 all.append(Topic(subject: subject, items: []))
@@ -141,17 +152,14 @@ struct NotificationQueue {
         topics = all.filter { Self.isDue($0, policy, index) }.map { (topic: $0, urgency: $0.urgency) }.sorted {
             place($0) < place($1)
         }
-        used =
-            policy.budget.map { budget in
-                index.sent.count {
-                    $0.content.notifier == notifier && $0.content.isTally && age($0.entry) < budget.period
-                }
-            } ?? 0
+        let period: Duration = policy.budget?.period ?? .zero
+        usedBudget = index.budgetUses.count { $0.content == notifier && age($0.entry) < period }
     }
 
+    /// Returns `true` if the topic should wait, as further sensors or the end of its faults are about to follow.
     private static func expectsNews(of topic: Topic, _ index: LedgerIndex, _ recovering: [Fault.ID: Duration]) -> Bool {
         if let rule = topic.silentRule {
-            return topic.last.age < topic.last.content.gatherTime ?? .zero
+            return topic.last.age < topic.last.content.notes.digest.gatherTime ?? .zero
                 && index.alarms.contains { $0.content.isSilence && $0.content.key.duty == rule }
         }
         let faults = topic.current.flatMap(\.content.faults)
@@ -160,57 +168,58 @@ struct NotificationQueue {
 
     private static func isDue(_ topic: Topic, _ policy: NotifierPolicy, _ index: LedgerIndex) -> Bool {
         var delay = Duration.zero
-        if let fallback = policy.fallback, topic.items.allSatisfy({ $0.content.primary != nil }) {
-            delay = fallback.delay + (topic.last.content.gatherTime ?? .zero)
+        if let fallback = policy.fallback, topic.items.allSatisfy(\.content.isFallbackCopy) {
+            delay = fallback.delay + (topic.last.content.notes.digest.gatherTime ?? .zero)
         }
-        guard topic.first.content.isFlapping, !topic.first.content.saysActive, topic.items.count < mostHeld else {
-            return topic.first.age >= delay
-        }
+        let isEndOfFlapping: Bool = topic.first.content.notes.digest.isFlapping && !topic.first.content.saysActive
+        guard isEndOfFlapping, topic.items.count < mostHeld else { return topic.first.age >= delay }
         // Two parts of a partition may each end an alarm. People who have got one end no longer take it for active.
         if index.sent.contains(where: { !$0.content.saysActive && $0.content.concernsSame(as: topic.first.content) }) {
             return topic.first.age >= delay
         }
         // Whoever has acknowledged an alarm no longer expects anything of it.
-        let wasAcknowledged: Bool = topic.urgency != .past && topic.items.contains(where: \.content.wasAcknowledged)
+        let wasAcknowledged: Bool =
+            topic.urgency != .past && topic.items.contains(where: \.content.notes.digest.wasAcknowledged)
         if topic.urgency == .critical || wasAcknowledged { return topic.last.age >= delay }
         return topic.last.age >= calmTime + delay || topic.first.age >= longestHold + delay
     }
 
     private func isWithinBudget(_ topic: Topic, _ urgency: Urgency) -> Bool {
         let hasReserve = urgency == .critical && !topic.items.allSatisfy(\.content.isReminder)
-        return policy.budget.map { used < $0.messages - (hasReserve ? 0 : $0.reserve) } ?? true
+        return policy.budget.map { usedBudget < $0.messages - (hasReserve ? 0 : $0.reserve) } ?? true
     }
 
-    /// The notifications that would be sent but for the budget.
+    /// The number of notifications that would be sent but for the budget.
     var overBudget: Int {
         topics.filter { !isWithinBudget($0.topic, $0.urgency) }.reduce(0) { $0 + $1.topic.items.count }
     }
 
+    /// `true` if a change of an alarm waits that is only minutes old.
     var hasRecentAlarm: Bool {
         topics.filter(isWithinBudget).flatMap(\.topic.items).contains {
             $0.content.alarm != nil && !$0.content.isReminder && $0.age < Self.recentTime
         }
     }
 
+    /// The message to deliver next; `nil` if none is due.
     var next: Delivery? {
         let allowed = topics.filter(isWithinBudget)
         guard let (topic, urgency) = allowed.first else { return nil }
         var items = [topic.first]
-        var members = topic.first.content.members
+        var message: NotificationMessage = topic.first.content.message
         if let zone = policy.readerZone {
-            // All that follow are past too.
+            // The topics are sorted, so all that follow a past one are past too.
             let covered = urgency == .past ? allowed.map(\.topic) : [topic]
             let digest = Digest(rules: rules, zone: zone, siteTime: siteTime)
             let together = silences.filter {
                 $0.silentRule == topic.silentRule && $0.last.content.saysActive == topic.last.content.saysActive
             }
-            let areSeveral: Bool = together.count > 1 || together.first?.last.content.otherSensors ?? 0 > 0
-            (items, members) =
+            let areSeveral: Bool = together.count > 1 || together.first?.last.content.notes.digest.otherSensors ?? 0 > 0
+            (items, message) =
                 areSeveral ? digest.message(aboutSilences: together) : digest.message(about: covered)
         }
-        for key in SiteNotification.internalKeys { members[key] = nil }
         return Delivery(
-            ids: items.map(\.id), members: members, isCritical: urgency == .critical,
+            ids: items.map(\.id), message: message, isCritical: urgency == .critical,
             alarms: Set(items.compactMap(\.content.alarm)), faults: items.flatMap(\.content.faults))
     }
 }

@@ -1,166 +1,185 @@
 import Duties
 import Model
 
-/// The notifications that wait for their delivery. They are in the ledger, so that any gateway with the notifier can
-/// send them.
+/// Adds notifications to the ledger, and keeps the waiting ones in order. They are in the ledger so that any gateway
+/// with the notifier can send them. ``NotificationQueue`` chooses the next one.
 ///
 /// Invariant: after ``review(_:)``, the gateway that is responsible for them keeps at most ``QueueLimit/total``.
 struct Outbox: Sendable {
-    /// An alarm flaps if it has begun so often within that time.
-    static let flappingCount = 3
-    static let flappingTime = Duration.seconds(1800)
+    /// An alarm or a fault flaps if it has begun so often within ``flappingTime``.
+    static let flappingCount: Int = 3
+    static let flappingTime: Duration = .seconds(1800)
 
-    /// Notifications that this gateway has dropped, as too many waited or their notifier was removed.
+    /// The number of notifications that this gateway has dropped, as too many waited or their notifier was removed.
     private(set) var lost: UInt64 = 0
+    /// The notifiers whose budgets hold notifications back.
     private(set) var conditions: [Condition] = []
 
-    /// `true` if the notifier has got the alarm, or will get it.
+    /// Returns `true` if the notifier has got the alarm, or will get it.
     static func isNotified(_ notifier: DutyID, of alarm: ActiveAlarm, _ index: LedgerIndex, _ rules: RuleSet) -> Bool {
-        guard !index.has(.withheld, alarm.key) else { return false }
+        if index.has(.withheld, alarm.key) { return false }
         if alarm.notifiers.contains(notifier) { return true }
-        let rule = rules.alarms.first { $0.duty == alarm.key.duty }?.rule
-        let escalation = !index.has(.escalated, alarm.key) ? [] : rule?.escalation ?? []
-        return rules.duties(ofNotifiers: alarm.notifierNames + (rule?.notify ?? []) + escalation).contains(notifier)
+        var names: [String] = alarm.notifierNames
+        if let rule: AlarmRule = rules.alarms.first(where: { $0.duty == alarm.key.duty })?.rule {
+            names += rule.notify
+            if index.has(.escalated, alarm.key) { names += rule.escalation }
+        }
+        return rules.duties(ofNotifiers: names).contains(notifier)
     }
 
-    /// Adds the members that name the sender, and an id that stays the same in all attempts.
-    ///
-    /// - Parameter notes: Further members for the ``Digest``.
+    // MARK: New notifications
+
+    /// Adds a notification for each of the notifiers, and a copy for each of their fallbacks. They get the name of the
+    /// sender, the time, and one id.
     static func notify(
-        _ notifiers: [DutyID], _ content: [String: String], about alarm: AlarmKey?, faults: [Fault] = [],
-        notes: [String: String] = [:],
-        _ step: inout Step
+        _ notifiers: [DutyID], _ content: NotificationMessage, about alarm: AlarmKey?, faults: [Fault] = [],
+        notes: NotificationNotes = NotificationNotes(), _ step: inout Step
     ) {
-        var members = content
-        members["gateway"] = step.name
-        members["site"] = step.rules.siteName
-        members["time"] = step.wall.iso8601
-        members["text"] = "\(step.rules.siteName ?? step.name): \(content["text"] ?? "")"
-        members["id"] = step.ledger.set.nextID(origin: step.run).description
-        let isFlapping = alarm != nil && isFlapping(members, step)
-        func add(for duty: DutyID, _ notifier: RuleSet.Notifier?, primary: String? = nil) {
-            var own = members
-            if notifier?.policy.summarizes == true { own.merge(notes) { $1 } }
-            own[SiteNotification.primaryKey] = primary
-            if isFlapping, notifier?.policy.summarizes == true { own[SiteNotification.flappingKey] = "true" }
-            step.add(
-                .notification(
-                    SiteNotification(
-                        notifier: duty, notifierName: notifier?.name ?? "", alarm: alarm, members: own, faults: faults))
-            )
+        var message: NotificationMessage = content
+        message.gateway = step.name
+        message.site = step.rules.siteName
+        message.time = step.wall
+        message.id = step.ledger.set.nextID(origin: step.run).description
+        message.text = message.senderPrefix + content.text
+        var hints: DigestHints = notes.digest
+        hints.isFlapping = alarm != nil && isFlapping(message, step)
+
+        func add(for duty: DutyID, _ notifier: RuleSet.Notifier?, fallbackFor primary: String? = nil) {
+            var notification: SiteNotification = SiteNotification(
+                notifier: duty, notifierName: notifier?.name ?? "", alarm: alarm, message: message, notes: notes,
+                faults: faults)
+            notification.message.fallbackFor = primary
+            notification.notes.digest = notifier?.policy.summarizes == true ? hints : DigestHints()
+            step.add(.notification(notification))
         }
-        let known = step.rules.notifiers
+
         for duty in notifiers {
-            let notifier = known.first { $0.duty == duty }
+            let notifier: RuleSet.Notifier? = step.rules.notifier(duty)
             add(for: duty, notifier)
-            guard let name = notifier?.name else { continue }
-            for fallback in known where fallback.policy.fallback?.primary == name && !notifiers.contains(fallback.duty)
-            {
-                add(for: fallback.duty, fallback, primary: name)
+            guard let name: String = notifier?.name else { continue }
+            let fallbacks: [RuleSet.Notifier] = step.rules.notifiers.filter { $0.policy.fallback?.primary == name }
+            for fallback in fallbacks where !notifiers.contains(fallback.duty) {
+                add(for: fallback.duty, fallback, fallbackFor: name)
             }
         }
     }
 
-    private static func isFlapping(_ members: [String: String], _ step: Step) -> Bool {
-        let beginnings = step.index.events.count { entry, event in
-            event.state == "active" && event.alarm == members["alarm"] && event.series == members["series"]
-                && step.age(of: entry) < flappingTime
+    /// Returns `true` if the history has many recent beginnings of the message's alarm. A reminder never flaps.
+    private static func isFlapping(_ message: NotificationMessage, _ step: Step) -> Bool {
+        guard message.activeSince == nil else { return false }
+        let beginnings: Int = step.index.events.count { entry, event in
+            let isSameAlarm: Bool = event.alarm == message.alarm && event.series == message.series
+            return isSameAlarm && event.isBeginning && step.age(of: entry) < flappingTime
         }
-        return beginnings >= flappingCount && members["since"] == nil
+        return beginnings >= flappingCount
     }
+
+    // MARK: Delivered notifications
 
     /// Counts a delivered message for the budget, and removes its copies from the fallbacks.
     static func recordDelivered(_ notifications: [SiteNotification], _ step: inout Step) {
-        guard let first = notifications.first else { return }
-        if step.rules.notifiers.contains(where: { $0.duty == first.notifier && $0.policy.budget != nil }) {
-            step.add(.sent(SiteNotification(notifier: first.notifier, notifierName: "", alarm: nil, members: [:])))
-        }
-        let ids = Set(notifications.compactMap { $0.members["id"] })
+        guard let first: SiteNotification = notifications.first else { return }
+        if step.rules.notifier(first.notifier)?.policy.budget != nil { step.add(.budgetUse(notifier: first.notifier)) }
+        let ids: Set<String?> = Set(notifications.map(\.message.id))
         let copies = step.index.pending.filter { _, copy in
-            guard copy.primary == first.notifierName, ids.contains(copy.members["id"] ?? "") else { return false }
+            guard copy.message.fallbackFor == first.notifierName, ids.contains(copy.message.id) else { return false }
             // Whoever has got an alarm from the fallback also gets its end there.
-            return copy.isReminder
-                || !step.index.sent.contains { $0.content.saysActive && $0.content.concernsSame(as: copy) }
+            let hasGotAlarm: Bool = step.index.sent.contains {
+                $0.content.saysActive && $0.content.concernsSame(as: copy)
+            }
+            return copy.isReminder || !hasGotAlarm
         }
         step.remove(copies.map(\.entry))
     }
 
-    /// `true` if people have got later news of its alarm already. That happens when the parts of a partition meet
-    /// again. The notifications of one part about one alarm are sent in their order, so their records are never later
-    /// than one that waits.
+    /// Returns `true` for the waiting beginning of an alarm whose end people have got already. That happens when the
+    /// parts of a partition meet again. Within one part, the notifications about an alarm are sent in their order.
     static func isOvertaken(_ item: LedgerIndex.Item<SiteNotification>, _ index: LedgerIndex) -> Bool {
-        guard item.content.alarm != nil, item.content.saysActive, item.entry.isTimeTrusted else { return false }
+        guard let key: AlarmKey = item.content.alarm, item.content.saysActive, item.entry.isTimeTrusted,
+            index.alarm(key) == nil
+        else { return false }
         return index.sent.contains { entry, sent in
-            guard sent.concernsSame(as: item.content), !sent.saysActive, entry.isTimeTrusted,
-                entry.author != item.entry.author, let time = sent.members["time"]
+            let isEndByPeer: Bool = !sent.saysActive && entry.author != item.entry.author
+            guard isEndByPeer, sent.concernsSame(as: item.content), entry.isTimeTrusted, let time = sent.message.time
             else { return false }
-            // Times in this form sort as texts.
-            return time > item.entry.time.iso8601 && item.content.alarm.flatMap(index.alarm) == nil
+            return time > item.entry.time
         }
     }
 
-    /// The notifier that takes the place of a removed one: that with its name, or a new one of an alarm that is still
-    /// active.
+    // MARK: Review
+
+    /// Removes the notifications that are overtaken or exceed a limit, and passes on those of removed notifiers.
+    mutating func review(_ step: inout Step) {
+        step.remove(step.index.pending.filter { Self.isOvertaken($0, step.index) }.map(\.entry))
+        step.ledger.commit()
+        QueueLimit.joinSilences(&step)
+        reviewWaiting(&step)
+        Self.reviewDeliveryRecords(&step)
+        conditions = step.rules.notifiers.compactMap { Self.budgetProblem(of: $0, step) }
+    }
+
+    private mutating func reviewWaiting(_ step: inout Step) {
+        let surplus: Set<RuleLedger.EntryID> = Set(QueueLimit.surplus(among: step.index.pending).map(\.entry.id))
+        for (entry, notification) in step.index.pending {
+            let hasLostNotifier: Bool = step.isRemoved(notifier: notification.notifier, of: entry)
+            let isSurplus: Bool = surplus.contains(entry.id) && step.isResponsible(for: entry.author)
+            guard hasLostNotifier || isSurplus else { continue }
+            step.remove([entry])
+            guard hasLostNotifier, let successor: RuleSet.Notifier = Self.successor(for: notification, step) else {
+                lost += 1
+                continue
+            }
+            var moved: SiteNotification = notification
+            moved.notifier = successor.duty
+            moved.notifierName = successor.name
+            // The successor gets the faults that last as new ones.
+            moved.faults = []
+            step.add(.notification(moved))
+        }
+    }
+
+    private static func reviewDeliveryRecords(_ step: inout Step) {
+        step.remove(step.index.deliveryRecords.filter { step.isRemoved(notifier: $1, of: $0) }.map(\.entry))
+        // The page may have come from a wrong `url`, which is corrected now.
+        for (entry, var message) in step.index.unconfirmed where step.isRemoved(notifier: message.notifier, of: entry) {
+            guard let namesake = step.rules.notifiers.first(where: { $0.name == message.notifierName }) else {
+                continue
+            }
+            message.notifier = namesake.duty
+            step.add(.unconfirmed(message))
+        }
+    }
+
+    /// Returns the notifier that takes the place of a removed one: the one with its name, or a new one of an alarm that
+    /// is still active.
     private static func successor(for notification: SiteNotification, _ step: Step) -> RuleSet.Notifier? {
         if let namesake = step.rules.notifiers.first(where: { $0.name == notification.notifierName }) {
             return namesake
         }
-        guard notification.primary == nil, let alarm = notification.alarm.flatMap(step.index.alarm) else { return nil }
+        guard !notification.isFallbackCopy, let alarm = notification.alarm.flatMap(step.index.alarm) else { return nil }
         return step.rules.notifiers.first {
             !alarm.notifierNames.contains($0.name) && isNotified($0.duty, of: alarm, step.index, step.rules)
         }
     }
 
-    mutating func review(_ step: inout Step) {
-        step.remove(step.index.pending.filter { Self.isOvertaken($0, step.index) }.map(\.entry))
-        step.ledger.commit()
-        // A gateway that stops offers no duties, and still has its notifiers.
-        func isGone(_ item: LedgerIndex.Item<SiteNotification>) -> Bool {
-            !step.rules.notifiers.contains { $0.duty == item.content.notifier }
-                && step.isAbandoned(item.content.notifier, of: item.entry.author)
+    private static func budgetProblem(of notifier: RuleSet.Notifier, _ step: Step) -> Condition? {
+        guard let budget: NotifierPolicy.Budget = notifier.policy.budget, step.duties.holds(notifier.duty) else {
+            return nil
         }
-        QueueLimit.joinSilences(&step)
-        let surplus: Set<RuleLedger.EntryID> = Set(QueueLimit.surplus(among: step.index.pending).map(\.entry.id))
-        var moved: [SiteNotification] = []
-        for item in step.index.pending.reversed() {
-            let (entry, notification) = item
-            if isGone(item), let successor = Self.successor(for: notification, step) {
-                // Its faults are left out: the successor is told of those that last as of new ones.
-                moved.append(
-                    SiteNotification(
-                        notifier: successor.duty, notifierName: successor.name, alarm: notification.alarm,
-                        members: notification.members))
-            } else if isGone(item) || surplus.contains(entry.id) && step.isResponsible(for: entry.author) {
-                lost += 1
-            } else {
-                continue
-            }
-            step.remove([entry])
-        }
-        for notification in moved.reversed() { step.add(.notification(notification)) }
-        for (entry, sent) in step.index.sent.filter(isGone) {
-            step.remove([entry])
-            // The page may have come from a wrong `url`, which is corrected now.
-            guard sent.isUnconfirmed, let successor = Self.successor(for: sent, step) else { continue }
-            step.add(
-                .sent(
-                    SiteNotification(
-                        notifier: successor.duty, notifierName: successor.name, alarm: nil, members: sent.members)))
-        }
-        conditions = step.rules.notifiers.compactMap { notifier in
-            guard let budget = notifier.policy.budget, step.duties.holds(notifier.duty) else { return nil }
-            let waiting = NotificationQueue(
-                notifier.duty, rules: step.rules, index: step.index, siteTime: step.siteTime, age: step.age
-            ).overBudget
-            let text =
-                "notifier \(notifier.name) has used its budget of \(budget.messages) in \(budget.period.text); waiting: \(waiting)"
-            return waiting == 0 ? nil : Condition(.notifierBudgetUsed, notifier.name, text)
-        }
+        let queue: NotificationQueue = NotificationQueue(
+            notifier.duty, rules: step.rules, index: step.index, siteTime: step.siteTime, age: step.age)
+        let waiting: Int = queue.overBudget
+        guard waiting > 0 else { return nil }
+        let text =
+            "notifier \(notifier.name) has used its budget of \(budget.messages) in \(budget.period.text); waiting: \(waiting)"
+        return Condition(.notifierBudgetUsed, notifier.name, text)
     }
 }
 
-extension SiteNotification {
-    /// `true` for the record that counts one sent message. Earlier versions keep and remove it like that of an ended
-    /// alarm.
-    var isTally: Bool { members.isEmpty }
+extension Step {
+    /// Returns `true` if no gateway has the notifier of an entry any more, and this gateway must clear that entry up.
+    /// A gateway that stops offers no duties, and still has its notifiers.
+    func isRemoved(notifier: DutyID, of entry: RuleLedger.Entry) -> Bool {
+        rules.notifier(notifier) == nil && isAbandoned(notifier, of: entry.author)
+    }
 }

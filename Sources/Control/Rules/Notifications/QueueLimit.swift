@@ -27,7 +27,7 @@ enum QueueLimit {
 
     /// The most important is first.
     private enum Importance: Comparable {
-        /// The last word about an alarm, or a message about faults.
+        /// The last notification about an alarm, or a message about faults.
         case current(NotificationQueue.Urgency)
         /// History, or an event that a later one of its alarm has replaced.
         case earlier(NotificationQueue.Urgency)
@@ -45,27 +45,24 @@ enum QueueLimit {
         guard step.index.pending.count > total else { return }
         let bySubject: [Subject: [Item]] = Dictionary(grouping: step.index.pending) { Subject($0.content) }
         let single: [Item] = step.index.pending.filter { entry, notification in
-            notification.gatherTime != nil && !notification.isFlapping && step.isResponsible(for: entry.author)
+            notification.isJoinableSilence && step.isResponsible(for: entry.author)
                 && bySubject[Subject(notification)]?.count == 1
         }
         let groups: [Group: [Item]] = Dictionary(grouping: single) { _, content in
             Group(
                 notifier: content.notifier, rule: content.alarm?.duty, isActive: content.saysActive,
-                primary: content.primary)
+                primary: content.message.fallbackFor)
         }
         for group in groups.values.sorted(by: { $0[0].entry.id < $1[0].entry.id }) where group.count > namedSensors + 1
         {
             let counted: ArraySlice<Item> = group.dropFirst(namedSensors)
-            let last: SiteNotification = group[group.count - 1].content
-            var members: [String: String] = last.members
-            members[SiteNotification.othersKey] = String(counted.reduce(-1) { $0 + 1 + $1.content.otherSensors })
-            // ``LastWords`` would correct what people have last heard of each of these alarms.
+            var joined: SiteNotification = group[group.count - 1].content
+            let sensors: Int = counted.reduce(0) { $0 + 1 + $1.content.notes.digest.otherSensors }
+            joined.notes.digest.otherSensors = sensors - 1
+            // ``LastNotifications`` would correct what people have last heard of each of these alarms.
             let subjects: Set<Subject> = Set(counted.map { Subject($0.content) })
             step.remove((counted + step.index.sent.filter { subjects.contains(Subject($0.content)) }).map(\.entry))
-            step.add(
-                .notification(
-                    SiteNotification(
-                        notifier: last.notifier, notifierName: last.notifierName, alarm: last.alarm, members: members)))
+            step.add(.notification(joined))
         }
         step.ledger.commit()
     }
@@ -77,8 +74,8 @@ enum QueueLimit {
         let ranked: [(item: Item, importance: Importance)] = pending.reversed().map { item in
             let notification: SiteNotification = item.content
             let urgency: NotificationQueue.Urgency = NotificationQueue.Urgency(ofActive: notification)
-            let isLastWord: Bool = notification.alarm != nil && subjects.insert(Subject(notification)).inserted
-            guard isLastWord || !notification.faults.isEmpty else { return (item, .earlier(urgency)) }
+            let isLatest: Bool = notification.alarm != nil && subjects.insert(Subject(notification)).inserted
+            guard isLatest || !notification.faults.isEmpty else { return (item, .earlier(urgency)) }
             return (item, .current(notification.saysActive ? urgency : .past))
         }
         var counts: [DutyID: Int] = [:]

@@ -22,14 +22,14 @@ extension AlarmsDocument.Alarm {
     init(view: AlarmView) {
         self.init()
         name = view.metric
-        alarm = view.members["alarm"]
-        series = view.members["series"]
-        severity = view.members["severity"]
-        text = view.members["text"]
-        unit = view.members["unit"]
-        measured = view.members["measured"]
-        value = view.members["value"].flatMap { Double($0) }
-        limit = view.members["limit"].flatMap { Double($0) }
+        alarm = view.message.alarm
+        series = view.message.series
+        severity = view.message.severity?.rawValue
+        text = view.message.text
+        unit = view.message.unit
+        measured = view.message.measuredAt?.iso8601
+        value = view.message.value.flatMap { Double($0) }
+        limit = view.message.limit.flatMap { Double($0) }
         gateway = view.gateway
         since = view.since
         acknowledgedAt = view.acknowledgedAt
