@@ -112,17 +112,12 @@ struct AlarmConditions: Sendable {
             && admits(missed.since...missed.since + rule.hold, by: rule, at: missed.endedAt - .milliseconds(1))
     }
 
-    /// Why the rule may miss an alarm; `nil` if it will not.
+    /// Returns the condition of `when` that may make the rule miss an alarm; `nil` if there is none.
     ///
     /// - Parameter isEarly: `true` while the first reading of a series may still be on its way.
-    func fault(isEarly: Bool) -> String? {
-        guard case .unknown(let unknown) = state, isHiding || !isEarly || !unknown.isUnseen else { return nil }
-        return "it needs \(unknown.comparison), and \(unknown.cause)"
-    }
-}
-
-extension Condition {
-    static func alarmUnable(_ alarm: String, _ cause: String) -> Condition {
-        Condition(.alarmUnable, alarm, "alarm \(alarm) cannot decide: \(cause)")
+    func unknownCondition(isEarly: Bool) -> Evaluation.Unknown? {
+        guard case .unknown(let unknown) = state else { return nil }
+        let isStillAwaited: Bool = isEarly && unknown.isUnseen && !isHiding
+        return isStillAwaited ? nil : unknown
     }
 }

@@ -46,7 +46,7 @@ struct AlarmMachine: Sendable {
 
     private(set) var isOverLimit = false
     /// Those of the rules that may miss an alarm.
-    private(set) var conditions: [Condition] = []
+    private(set) var problems: [RuleProblem] = []
     /// The earliest time at which a verdict can change without an event, as the last tick has found; `nil` for never.
     private(set) var deadline: Duration?
     /// Without a site: the metrics of the alarms that peers have stored as active.
@@ -454,8 +454,8 @@ struct AlarmMachine: Sendable {
         announcer.endStoredAlarms(&step) { [watches] in
             watches.flatMap { $0.alarms.lazy.filter { $0.missingSince != nil }.map(\.metric) }
         }
-        conditions = watches.indices.filter { watches[$0].mayBeUnable && owns($0, step) }.compactMap {
-            condition(of: watches[$0], step)
+        problems = watches.indices.filter { watches[$0].mayBeUnable && owns($0, step) }.compactMap {
+            problem(of: watches[$0], step)
         }
     }
 
@@ -488,15 +488,16 @@ struct AlarmMachine: Sendable {
         for place in watches[watch].alarms.indices { watches[watch].alarms[place].evidence.clearWindow() }
     }
 
-    private func condition(of watch: Watch, _ step: Step) -> Condition? {
+    private func problem(of watch: Watch, _ step: Step) -> RuleProblem? {
         let rule = watch.rule
         let thresholds = rule.limitKeys.map(Threshold.state) + rule.unless.map(\.threshold)
-        let cause =
-            thresholds.lazy.compactMap { $0.fault(in: step.setpoints) }.first
-            ?? watch.conditions.fault(
-                isEarly: step.awaitsFirstReading(
-                    since: watch.since, for: rule.maximumAge, unless: .alarmUnable, rule.name))
-        return cause.map { .alarmUnable(rule.name, $0) }
+        if let problem = thresholds.lazy.compactMap({ $0.problem(in: step.setpoints) }).first {
+            return RuleProblem(rule.name, .alarmLacksLimit(problem))
+        }
+        let isEarly = step.awaitsFirstReading(since: watch.since, for: rule.maximumAge, unless: .alarmUnable, rule.name)
+        return watch.conditions.unknownCondition(isEarly: isEarly).map {
+            RuleProblem(rule.name, .alarmLacksCondition($0))
+        }
     }
 
     private mutating func evaluate(_ place: Int, in watch: Int, at time: Duration, _ step: inout Step) {

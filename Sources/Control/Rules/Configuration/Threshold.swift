@@ -32,9 +32,9 @@ package enum Threshold: Hashable, Sendable {
         }
     }
 
-    /// Why it has no value; `nil` if it has one.
-    func fault(in setpoints: [String: String]) -> String? {
+    /// Returns why it has no value; `nil` if it has one.
+    func problem(in setpoints: [String: String]) -> InputProblem? {
         guard let key, value(in: setpoints) == nil else { return nil }
-        return "its limit \(key) " + (setpoints[key] == nil ? "has no value" : "is not a number")
+        return setpoints[key] == nil ? .limitMissing(key: key) : .limitNotANumber(key: key)
     }
 }

@@ -28,13 +28,13 @@ struct DerivationMachine: Sendable {
     /// After a start, the first probe that reports must not count as the mean of all.
     private static let gatherTime = Duration.seconds(60)
 
-    /// Those of derived series with an input that they cannot use.
-    private(set) var conditions: [Condition] = []
+    /// The derived series that have an input which they cannot use, as of the last tick.
+    private(set) var problems: [RuleProblem] = []
     /// Increases when this gateway has changed a total.
     private(set) var revision: UInt64 = 0
     private var derivations: [Derivation] = []
     private var totalsByDuty: [DutyID: EnergyTotal] = [:]
-    /// Until the first rules. A gateway that has left its site has later totals in its ring.
+    /// The totals of the last process, until the first rules arrive. A gateway that has left its site has later totals in its ring.
     private var savedTotals: [DutyID: EnergyTotal]?
 
     init(totals: [(duty: DutyID, total: EnergyTotal)]) { savedTotals = Dictionary(totals.map { ($0, $1) }) { $1 } }
@@ -65,7 +65,7 @@ struct DerivationMachine: Sendable {
 
     /// Call it before the table gets a new value of an input, as each power holds until the next.
     ///
-    /// - Parameter duties: Those of the rules that have the input.
+    /// - Parameter duties: The duties of the rules that have the input.
     mutating func inputWillChange(at time: Duration, for duties: [DutyID], _ values: CurrentValues) {
         for index in derivations.indices where duties.contains(derivations[index].duty) {
             integrate(index, until: time, values)
@@ -133,7 +133,7 @@ struct DerivationMachine: Sendable {
 
     /// Returns the series whose value ends, so that controls do not act on the last one.
     mutating func tick(_ values: CurrentValues, _ step: inout Step) -> [DerivedSeries] {
-        conditions = derivations.indices.compactMap { condition(of: $0, values, step) }
+        problems = derivations.indices.compactMap { problem(of: $0, values, step) }
         var ended: [DerivedSeries] = []
         for index in derivations.indices where isTrusted(derivations[index].rule, values, step) {
             let rule = derivations[index].rule
@@ -188,25 +188,17 @@ struct DerivationMachine: Sendable {
         return derivations[index].rule.function.toleratesGaps || firstInput(of: index, values)?.origin == .thisGateway
     }
 
-    private func condition(of index: Int, _ values: CurrentValues, _ step: Step) -> Condition? {
+    private func problem(of index: Int, _ values: CurrentValues, _ step: Step) -> RuleProblem? {
         let rule = derivations[index].rule
         let found = rule.inputs.map { (name: $0, sources: sources(of: $0, for: rule, at: step.now, values)) }
         if let input = found.first(where: { $0.sources.count > 1 })?.name {
-            let effect = rule.function.toleratesGaps ? "lacks an input" : "has no result"
-            return Condition(
-                .inputAmbiguous, rule.name, "derived \(rule.name) \(effect), as several boards have \(input)")
+            return RuleProblem(rule.name, .inputAmbiguous(input, toleratesGaps: rule.function.toleratesGaps))
         }
         guard owns(index, values, step), isTrusted(rule, values, step) else { return nil }
         let usable = found.flatMap(\.sources)
         if rule.function != .energy, Self.differInKind(converted(usable, for: rule, values), for: rule) {
-            let units = Set(usable.compactMap(\.series.unit)).sorted().joined(separator: " and ")
-            let cause = "as its inputs have the units \(units)"
-            if rule.function.toleratesGaps {
-                return Condition(.inputMissing, rule.name, "derived \(rule.name) has no result, \(cause)")
-            }
-            return Condition(
-                .inputUnusable, rule.name, "derived \(rule.name) has no unit, \(cause)",
-                remedy: "check its inputs, or give them one unit in the rules of their devices")
+            let units: [String] = Set(usable.compactMap(\.series.unit)).sorted()
+            return RuleProblem(rule.name, .unitsDiffer(units, hasResult: !rule.function.toleratesGaps))
         }
         guard rule.function.toleratesGaps else { return nil }
         let isEarly = step.awaitsFirstReading(
@@ -215,8 +207,7 @@ struct DerivationMachine: Sendable {
             sources.first?.number == nil && !(isEarly && values[name].allSatisfy { $0.current == nil })
         }
         guard !missing.isEmpty else { return nil }
-        let names = missing.map(\.name).joined(separator: ", ")
-        return Condition(.inputMissing, rule.name, "derived \(rule.name) has no current value of \(names)")
+        return RuleProblem(rule.name, .inputsMissing(missing.map(\.name)))
     }
 
     private mutating func store(

@@ -66,31 +66,18 @@ extension RuleEngine {
     /// The series of which rules have got readings, also from gateways whose logs this one has no copy of.
     package var heardSeries: Set<Series> { Set(alarms.heardSeries + values.all.compactMap(\.newest?.series)) }
 
+    /// The problems of the rules, as the status shows them.
     package var conditions: [Condition] {
-        var conditions = relays.conditions + alarms.conditions + derivation.conditions + clockConditions
-        conditions += outbox.conditions
-        for open in FaultRecorder.unrepaired(in: ledger.index, of: name, rules) + alarmsWithoutNumbers
-        where !conditions.contains(where: { $0.code == open.code && $0.subject == open.subject }) {
-            conditions.append(open)
+        var problems = relays.problems + alarms.problems + derivation.problems + clockProblems + outbox.problems
+        for open in FaultRecorder.unrepaired(in: ledger.index, of: name) + alarmsWithoutNumbers
+        where !problems.contains(where: open.isSameCondition) {
+            problems.append(open)
         }
-        conditions += silences.map {
-            Condition(.alarmSilenced, $0.pattern, "\($0.pattern) is silenced until \($0.until.iso8601)")
-        }
-        if isTooLarge {
-            let text = "so many alarms are active that the other gateways no longer learn of them"
-            conditions.append(Condition(.alarmLimit, "state", text))
-        }
-        if faults.recorder.isOverLimit {
-            let text: String =
-                "more than \(FaultRecorder.faultLimit) sensors and relays have failed; further ones are not notified"
-            conditions.append(
-                Condition(.notificationsLost, "faults", text, remedy: "repair or retire the failed devices"))
-        }
-        if alarms.isOverLimit {
-            let text = "alarms match more than \(AlarmRule.alarmLimit) series, and ignore the others"
-            conditions.append(Condition(.alarmLimit, "", text))
-        }
-        return conditions
+        problems += silences.map { RuleProblem($0.pattern, .silenced(until: $0.until)) }
+        if isTooLarge { problems.append(RuleProblem("state", .stateTooLarge)) }
+        if faults.recorder.isOverLimit { problems.append(RuleProblem("faults", .tooManyFaults)) }
+        if alarms.isOverLimit { problems.append(RuleProblem("", .tooManyAlarms)) }
+        return problems.map { $0.condition(rules) }
     }
 
     package func diagnosis(at stamp: Stamp) -> Diagnosis {

@@ -32,9 +32,9 @@ package struct RuleEngine: Sendable {
     var outbox = Outbox()
     var exchange = StateExchange()
     var clock = SiteClock()
-    var clockConditions: [Condition] = []
+    var clockProblems: [RuleProblem] = []
     /// Finding these reads all values, so it happens only with ``Event/conditions(_:)``.
-    private(set) var alarmsWithoutNumbers: [Condition] = []
+    private(set) var alarmsWithoutNumbers: [RuleProblem] = []
     /// `true` while the state does not fit a message to a peer.
     var isTooLarge = false
     /// When each series that is only watched for silence was last sent to peers.
@@ -232,12 +232,13 @@ package struct RuleEngine: Sendable {
 
     private mutating func recordFaults(among conditions: [Condition], _ step: inout Step) {
         // What the shell has got from the ledger is no new evidence.
-        let echoes = FaultRecorder.unrepaired(in: step.index, of: name, step.rules)
+        let echoes = FaultRecorder.unrepaired(in: step.index, of: name).map { $0.condition(step.rules) }
         let observed = conditions.filter { condition in !echoes.contains { $0.text == condition.text } }
         let diagnosis = diagnosis(step.rules, step.isolation, step.index)
         let armed = alarms.armedRules(step)
         alarmsWithoutNumbers = diagnosis.alarmsWithoutNumbers(among: armed)
-        faults.recorder.record(observed + diagnosis.blindAlarms(among: armed), diagnosis, &step)
+        faults.recorder.record(
+            observed + diagnosis.blindAlarms(among: armed).map { $0.condition(rules) }, diagnosis, &step)
         alarms.pauseHolds(where: faults.recorder.unreachableSeries(step), now: step.now)
         values.noteUnheard(at: step.now, where: faults.recorder.unheardSeries(step))
         historyReader.quietSeries = diagnosis.quietSeries(among: armed)
@@ -259,9 +260,9 @@ package struct RuleEngine: Sendable {
         for change in history { AlarmHandling.notifyHistory(change, &step) }
         observeAndForward(current, &step)
         let ended = derivation.tick(values, &step)
-        alarms.incompleteResults = Set(derivation.conditions.map(\.subject))
+        alarms.incompleteResults = Set(derivation.problems.map(\.subject))
         for rule in ended { endResult(of: rule, &step) }
-        clockConditions = clock.conditions(at: step.stamp, of: name, presentPeers: step.duties.presentPeers)
+        clockProblems = clock.problems(at: step.stamp, of: name, presentPeers: step.duties.presentPeers)
         if wasInTouch != step.isolation.isInTouch {
             wasInTouch = step.isolation.isInTouch
             step.directives.append(.duties(.cutOff(!wasInTouch)))

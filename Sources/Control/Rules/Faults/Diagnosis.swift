@@ -36,26 +36,26 @@ package struct Diagnosis: Sendable {
     }
 
     /// The conditions of the alarms whose own values stay lost.
-    func blindAlarms(among armed: [AlarmRule]) -> [Condition] {
+    func blindAlarms(among armed: [AlarmRule]) -> [RuleProblem] {
         guard !armed.isEmpty else { return [] }
         let lost = lostEntries
         return armed.compactMap { rule in
             failures(blinding: rule, among: lost).first.map {
-                .alarmUnable(rule.name, FaultText(rules).sentence(about: $0))
+                RuleProblem(rule.name, .alarmLacksSensor($0))
             }
         }
     }
 
     /// The conditions of the alarms that get only words such as `offline`. Those are states for other rules, so the
     /// sensor has not failed.
-    func alarmsWithoutNumbers(among armed: [AlarmRule]) -> [Condition] {
+    func alarmsWithoutNumbers(among armed: [AlarmRule]) -> [RuleProblem] {
         guard !armed.isEmpty else { return [] }
         let words = values.all { $0.health.loss == nil && $0.current?.number == nil }.compactMap(\.current)
-        return armed.compactMap { rule in
+        return armed.compactMap { rule -> RuleProblem? in
             let unusable = words.filter { watches(rule, $0.source) && rule.number(of: $0.value) == nil }.map(\.series)
             guard let first = unusable.first, !values.hasValues(where: { rule.matches($0) && !unusable.contains($0) })
             else { return nil }
-            return .alarmUnable(rule.name, "\(first) has a word in place of a number")
+            return RuleProblem(rule.name, .alarmLacksNumber(series: first.description))
         }
     }
 

@@ -83,14 +83,12 @@ struct FaultRecorder: Sendable {
             text: String(text.unicodeScalars.prefix(300)))
     }
 
-    /// The conditions of relays and alarms that wait for a repair, although their rules have no complaint at present.
-    static func unrepaired(in index: LedgerIndex, of gateway: String, _ rules: RuleSet) -> [Condition] {
+    /// Returns the relays and alarms that wait for a repair. Their rules may have no complaint at present.
+    static func unrepaired(in index: LedgerIndex, of gateway: String) -> [RuleProblem] {
         index.faults.compactMap { entry, fault in
             guard entry.author == gateway, let failure = fault.failure else { return nil }
-            let cause = FaultText(rules).sentence(about: failure)
-            if fault.isOfKind(.relayNotFollowing) { return Condition(.relayNotFollowing, failure.name, cause) }
-            guard fault.isOfKind(.alarmUnable) else { return nil }
-            return .alarmUnable(fault.subject, cause)
+            if fault.isOfKind(.relayNotFollowing) { return RuleProblem(failure.name, .relayUnrepaired(failure)) }
+            return fault.isOfKind(.alarmUnable) ? RuleProblem(fault.subject, .alarmLacksSensor(failure)) : nil
         }
     }
 

@@ -13,7 +13,7 @@ struct Outbox: Sendable {
     /// The number of notifications that this gateway has dropped, as too many waited or their notifier was removed.
     private(set) var lost: UInt64 = 0
     /// The notifiers whose budgets hold notifications back.
-    private(set) var conditions: [Condition] = []
+    private(set) var problems: [RuleProblem] = []
 
     /// Returns `true` if the notifier has got the alarm, or will get it.
     static func isNotified(_ notifier: DutyID, of alarm: ActiveAlarm, _ index: LedgerIndex, _ rules: RuleSet) -> Bool {
@@ -115,7 +115,7 @@ struct Outbox: Sendable {
         QueueLimit.joinSilences(&step)
         reviewWaiting(&step)
         Self.reviewDeliveryRecords(&step)
-        conditions = step.rules.notifiers.compactMap { Self.budgetProblem(of: $0, step) }
+        problems = step.rules.notifiers.compactMap { Self.budgetProblem(of: $0, step) }
     }
 
     private mutating func reviewWaiting(_ step: inout Step) {
@@ -162,7 +162,7 @@ struct Outbox: Sendable {
         }
     }
 
-    private static func budgetProblem(of notifier: RuleSet.Notifier, _ step: Step) -> Condition? {
+    private static func budgetProblem(of notifier: RuleSet.Notifier, _ step: Step) -> RuleProblem? {
         guard let budget: NotifierPolicy.Budget = notifier.policy.budget, step.duties.holds(notifier.duty) else {
             return nil
         }
@@ -170,9 +170,7 @@ struct Outbox: Sendable {
             notifier.duty, rules: step.rules, index: step.index, siteTime: step.siteTime, age: step.age)
         let waiting: Int = queue.overBudget
         guard waiting > 0 else { return nil }
-        let text =
-            "notifier \(notifier.name) has used its budget of \(budget.messages) in \(budget.period.text); waiting: \(waiting)"
-        return Condition(.notifierBudgetUsed, notifier.name, text)
+        return RuleProblem(notifier.name, .budgetUsed(budget, waiting: waiting))
     }
 }
 

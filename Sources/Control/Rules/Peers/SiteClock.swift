@@ -16,10 +16,10 @@ struct SiteClock: Sendable {
 
     /// The wall clock of a peer minus this gateway's uptime.
     private var borrowed: Duration?
-    /// The same for each peer that trusts its own clock.
+    /// The same difference for each peer that trusts its own clock.
     private var ofPeers: [String: Duration] = [:]
 
-    /// - Parameter sentAt: On this gateway's clock.
+    /// - Parameter sentAt: When the peer has sent the offer, on this gateway's clock.
     mutating func receive(_ offer: Offer?, from peer: String, sentAt: Duration, knownPeers: [String]) {
         let offset = offer.map { .milliseconds($0.time.rawValue) - sentAt }
         ofPeers[peer] = offer?.isOwn == true ? offset : nil
@@ -41,18 +41,15 @@ struct SiteClock: Sendable {
         return corrected.isTrusted ? Offer(time: corrected.wall, isOwn: stamp.isTrusted) : nil
     }
 
-    /// One for each present peer whose trusted clock differs from this gateway's. Only the gateway with the lower name
+    /// Returns a problem for each present peer whose trusted clock differs from this gateway's. Only the gateway with the lower name
     /// reports it.
-    func conditions(at stamp: Stamp, of name: String, presentPeers: [String]) -> [Condition] {
+    func problems(at stamp: Stamp, of name: String, presentPeers: [String]) -> [RuleProblem] {
         guard stamp.isTrusted else { return [] }
         return presentPeers.filter { name < $0 }.compactMap { peer in
             guard let offset = ofPeers[peer] else { return nil }
             let difference = offset - .microseconds(stamp.wallOffset.rawValue)
-            let size = max(difference, .zero - difference)
-            guard size > Self.tolerance else { return nil }
-            let direction = difference > .zero ? "ahead of" : "behind"
-            return Condition(
-                .clocksDisagree, peer, "the clock of \(peer) is \(size.wholeUnits.text) \(direction) that of \(name)")
+            guard max(difference, .zero - difference) > Self.tolerance else { return nil }
+            return RuleProblem(peer, .clocksDisagree(difference: difference, gateway: name))
         }
     }
 }

@@ -96,14 +96,10 @@ struct ProofMachine: Sendable {
         return evaluation.isTrue && evaluation.oldest ?? start >= start
     }
 
-    /// The fault lasts through further attempts, so that people get one message.
-    func condition(of relay: Relay, _ step: Step) -> Condition? {
+    /// Returns the problem of a relay whose proof has failed. It lasts through further attempts, so that people get one
+    /// message.
+    func problem(of relay: Relay, _ step: Step) -> RuleProblem? {
         guard !relay.protections.proof.isEmpty, !step.records(.unproven, of: relay).isEmpty else { return nil }
-        let next = StopCause.outlook(of: relay.device, pause: relay.protections.retryDelay)
-        let proof = StopCause.text(of: relay.protections.proof)
-        let text =
-            "relay \(relay.device) was stopped, as \(proof) did not hold for \(relay.protections.proofTime.text)"
-        return Condition(
-            .relayUnproven, relay.device, text + (evaluation.unknown.map { " (\($0.cause))" } ?? "") + "; " + next)
+        return RuleProblem(relay.device, .relayUnproven(relay.protections, unknown: evaluation.unknown?.problem))
     }
 }

@@ -12,17 +12,6 @@ import Model
 /// Invariant: a relay that is not known to be on gets an `on` only while all that are interlocked with it have
 /// confirmed off.
 struct RelayGuard: Sendable {
-    /// Why a state is not sent yet.
-    struct Hold: Sendable {
-        /// For the relay's state. It has no numbers that change, as the state is saved.
-        let obstacle: String
-        /// For a person whose command it refuses.
-        var refusal: String?
-        /// `true` if it ends by itself, and so is no fault.
-        var isWaiting = true
-        var isInterlock = false
-    }
-
     /// Relays report when they connect, and that is often just after the start of the gateway.
     private static let reportTime = Duration.seconds(10)
     private static let questionInterval = Duration.seconds(30)
@@ -110,7 +99,7 @@ struct RelayGuard: Sendable {
     mutating func permit(_ level: Bool?, partners: [RelayGuard], _ step: Step) -> String? {
         let isOn = level ?? (times.level != true)
         if stopCause == nil, let hold = hold(isOn: isOn, partners: partners, step) {
-            return hold.refusal ?? hold.obstacle
+            return hold.refusal
         }
         guard level != nil, times.level != isOn || times.unanswered != nil else { return nil }
         times.send(isOn: isOn, now: step.now)
@@ -193,31 +182,24 @@ struct RelayGuard: Sendable {
     }
 
     /// Returns why the state must not be sent now; `nil` if it may.
-    func hold(isOn: Bool, partners: [RelayGuard], _ step: Step) -> Hold? {
-        if step.now < catchesUpUntil { return Hold(obstacle: RelayState.doubt) }
+    func hold(isOn: Bool, partners: [RelayGuard], _ step: Step) -> RelayHold? {
+        if step.now < catchesUpUntil { return .peerMayKnowBetter }
         guard !times.stays(isOn) else { return nil }
         guard isOn else { return holdOfStop(step) }
-        if let hold = Self.wait("off", for: protections.minimumOff - times.timeOff(relay, step)) {
-            guard times.level != false else { return hold }
-            return Hold(
-                obstacle: "it has not reported its state, and waits for min_off", refusal: hold.refusal,
-                isWaiting: false)
+        let rest = protections.minimumOff - times.timeOff(relay, step)
+        if rest > .zero {
+            return times.level == false ? .minimumTime(isOn: false, rest: rest) : .minimumOffWithoutReport(rest: rest)
         }
-        if let doubted = requirements.doubted {
-            return Hold(
-                obstacle: "it requires \(doubted), and waits for a current value after one that was beyond that")
-        }
-        if relay.isShared, requirements.oldest.map(step.isolation.mayLackValues) == true {
-            return Hold(obstacle: RelayState.doubt)
-        }
+        if let doubted = requirements.doubted { return .requirementDoubted(doubted) }
+        if relay.isShared, requirements.oldest.map(step.isolation.mayLackValues) == true { return .peerMayKnowBetter }
         return protections.interlock.lazy.compactMap { name in
             interlockHold(by: name, partners.first { $0.relay.device == name }, step)
         }.first
     }
 
-    private func holdOfStop(_ step: Step) -> Hold? {
-        if let time = times.timeOn(relay, step), let hold = Self.wait("on", for: protections.minimumOn - time) {
-            return hold
+    private func holdOfStop(_ step: Step) -> RelayHold? {
+        if let time = times.timeOn(relay, step), time < protections.minimumOn {
+            return .minimumTime(isOn: true, rest: protections.minimumOn - time)
         }
         // It may have just started: by a peer while this gateway had no network, or by an `on` that it has not answered
         // yet.
@@ -228,38 +210,21 @@ struct RelayGuard: Sendable {
             (relay.isPolled || relay.isShared && !times.mayBeOn) && !step.isolation.isInTouch
         let awaitsReport = times.level == nil && (awaitsNetwork || !isQuestionOverdue(now: step.now))
         guard protections.minimumOn > .zero, isStarting || awaitsReport else { return nil }
-        return Hold(obstacle: "it has not reported its state, which min_on needs", isWaiting: false)
+        return .minimumOnWithoutReport
     }
 
     private func isQuestionOverdue(now: Duration) -> Bool {
         questions.map { now - $0.lowerBound >= relay.timeout } == true
     }
 
-    private static func wait(_ state: String, for rest: Duration) -> Hold? {
-        guard rest > .zero else { return nil }
-        return Hold(
-            obstacle: "it waits for min_\(state)",
-            refusal: "it must stay \(state) for another \(rest.roundedUpToSeconds.text) (min_\(state))")
-    }
-
-    /// - Parameter partner: `nil` if this gateway does not switch it.
-    private func interlockHold(by name: String, _ partner: RelayGuard?, _ step: Step) -> Hold? {
+    private func interlockHold(by name: String, _ partner: RelayGuard?, _ step: Step) -> RelayHold? {
         guard let partner, partner.times.isConfirmedOff else {
             let isOn = partner?.times.level == true || partner?.times.unanswered?.isOn == true
-            let text =
-                isOn
-                ? StopCause.interlock(partner: name).text : "\(name) has not confirmed off, and the two are interlocked"
-            // A partner that does not go off has a fault of its own.
-            return Hold(
-                obstacle: text, refusal: isOn ? nil : "\(text): send it off first",
-                isWaiting: isOn && partner?.isWantedOff == true, isInterlock: true)
+            return isOn ? .partnerIsOn(name, isStopping: partner?.isWantedOff == true) : .partnerUnconfirmed(name)
         }
         let pause = max(protections.interlockPause, partner.protections.interlockPause)
         let rest = pause - partner.times.timeOff(partner.relay, step)
-        guard rest > .zero else { return nil }
-        return Hold(
-            obstacle: "it waits for interlock_pause",
-            refusal: "\(name) must stay off for another \(rest.roundedUpToSeconds.text) before (interlock_pause)")
+        return rest > .zero ? .interlockPause(partner: name, rest: rest) : nil
     }
 
     /// Returns `true` if the relay must be asked for its state now.
@@ -284,28 +249,25 @@ struct RelayGuard: Sendable {
         return renewal.step(timer: timer, now: now)
     }
 
-    func conditions(_ step: Step) -> [Condition] {
-        var conditions = [proof.condition(of: relay, step)].compactMap(\.self) + TripMachine.conditions(of: relay, step)
+    func problems(_ step: Step) -> [RuleProblem] {
+        var problems = [proof.problem(of: relay, step)].compactMap(\.self) + TripMachine.problems(of: relay, step)
         if let unknown = requirements.unknown,
             !unknown.isUnseen
                 || !step.awaitsFirstReading(
                     since: startedAt, for: protections.maximumAge, unless: .requirementUnknown, relay.device)
         {
-            let text = "relay \(relay.device) stays off: it requires \(unknown.comparison), and \(unknown.cause)"
-            conditions.append(Condition(.requirementUnknown, relay.device, text))
+            problems.append(RuleProblem(relay.device, .requirementUnknown(unknown)))
         }
-        return conditions
+        return problems
     }
 
     /// Each gateway that knows the protections has it, so that it outlasts them in the ledger.
-    func conditionOfPeers(_ step: Step) -> Condition? {
+    func problemOfPeers(_ step: Step) -> RuleProblem? {
         guard let duty = relay.protectionDuty else { return nil }
         let aware = step.duties.offerers(of: duty)
         let others = step.offerers(of: relay.device).filter { !aware.contains($0) }
         guard !others.isEmpty else { return nil }
-        let text =
-            "\(others.joined(separator: ", ")) can switch relay \(relay.device), and does not know its protections"
-        return Condition(.protectionMissing, relay.device, text)
+        return RuleProblem(relay.device, .protectionMissing(gateways: others))
     }
 }
 

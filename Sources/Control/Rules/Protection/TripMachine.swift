@@ -142,17 +142,17 @@ struct TripMachine: Sendable {
         return nil
     }
 
-    /// A lockout is a further fault, as people must learn that the relay now waits for them.
-    static func conditions(of relay: Relay, _ step: Step) -> [Condition] {
+    /// Returns the problems of a relay that has tripped. A lockout is a second one, as people must learn that the relay
+    /// now waits for them.
+    static func problems(of relay: Relay, _ step: Step) -> [RuleProblem] {
         guard let trip = step.records(.tripped, of: relay).map(\.content).max(by: { $0.count < $1.count }) else {
             return []
         }
-        let kind: TripKind = TripKind(cause: trip.detail)
-        let outlook: String = StopCause.outlook(of: relay.device, after: kind, pause: pause(after: trip, of: relay))
-        let text = "relay \(relay.device) has tripped"
-        let fault = Condition(.relayTripped, relay.device, "\(text) (\(trip.detail)); \(outlook)")
-        guard kind == .overload, trip.count >= lockoutCount else { return [fault] }
-        return [fault, Condition(.relayLockedOut, relay.device, "\(text) \(trip.count) times; \(outlook)")]
+        var causes: [RuleProblem.Cause] = [.relayTripped(cause: trip.detail, pause: pause(after: trip, of: relay))]
+        if TripKind(cause: trip.detail) == .overload, trip.count >= lockoutCount {
+            causes.append(.relayLockedOut(trips: trip.count))
+        }
+        return causes.map { RuleProblem(relay.device, $0) }
     }
 
     /// `nil` waits for a person, or for the device.

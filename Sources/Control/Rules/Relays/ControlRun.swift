@@ -119,8 +119,8 @@ struct ControlRun {
         case .betweenLimits(let time) where phase != nil: return wish(true, .running, .controlValue(time))
         case .betweenLimits(let time), .stop(let time): return wish(false, .satisfied, .controlValue(time))
         case .keptValue: return wish(phase != nil, phase == nil ? .satisfied : .running, .keptValue)
-        case .noInput(let cause), .awaitingInput(let cause): return wish(safeLevel, .unable(cause), .noInput)
-        case .noTime: return wish(safeLevel, .unable(Controller.noTime), .noTime)
+        case .noInput(let problem), .awaitingInput(let problem): return wish(safeLevel, .unable(problem), .noInput)
+        case .noTime: return wish(safeLevel, .unable(.clockNotSet), .noTime)
         }
     }
 
@@ -139,29 +139,24 @@ struct ControlRun {
         }
     }
 
-    /// Writes the run to the ledger, and returns the conditions of the control.
+    /// Writes the run to the ledger, and returns the problems of the control.
     ///
     /// - Parameter isRunning: `true` if the relay is to be on, by this control or by a rule to which it yields.
-    func store(isRunning: Bool, hasYielded: Bool, _ step: inout Step) -> [Condition] {
+    func store(isRunning: Bool, hasYielded: Bool, _ step: inout Step) -> [RuleProblem] {
         let isHeld = count == .unheard || count == .awaitingReport && !isOver
         let board = step.board(of: relay)
         let next = isHeld ? phase : nextPhase(isRunning: isRunning, board: board)
         let kept = next == stored?.content && count != .corrected ? stored?.entry.id : nil
         step.remove(entries.map(\.entry).filter { $0.id != kept })
         if let next, kept == nil { step.add(.phase(next)) }
-        var conditions: [Condition] = []
-        if let cause = obstacle {
-            let effect =
-                hasYielded ? "leaves \(relay.device) to another rule" : "keeps \(relay.device) in its safe state"
-            let text = "control \(rule.name) \(effect): \(cause)"
-            conditions.append(Condition(.controlUnable, rule.name, text))
+        var causes: [RuleProblem.Cause] = []
+        if let inputProblem {
+            causes.append(.controlLacksInput(inputProblem, relay: relay.device, hasYielded: hasYielded))
         }
         if next?.hasOverrun == true, rule.limits != nil {
-            let length = rule.longestRun?.text ?? "too long"
-            let text = "control \(rule.name) has run \(relay.device) for \(length) without reaching its limit"
-            conditions.append(Condition(.controlOverrun, rule.name, text))
+            causes.append(.controlOverrun(relay: relay.device, longestRun: rule.longestRun))
         }
-        return conditions
+        return causes.map { RuleProblem(rule.name, $0) }
     }
 
     /// Continues a run that has waited for its relay. The disk must have that before the relay may be on.
@@ -173,10 +168,11 @@ struct ControlRun {
         step.add(.phase(next))
     }
 
-    private var obstacle: String? {
+    /// Why the control cannot decide; `nil` if it can, or if that is no fault yet.
+    private var inputProblem: InputProblem? {
         switch verdict {
-        case .noInput(let cause): cause
-        case .noTime: Controller.noTime
+        case .noInput(let problem): problem
+        case .noTime: .clockNotSet
         default: nil
         }
     }

@@ -13,9 +13,9 @@ struct Controller: Sendable {
         /// The last value from before a restart or an outage lets the relay keep its state.
         case keptValue
         /// The safe state applies, and that is a fault.
-        case noInput(String)
-        /// The same, but no fault so far.
-        case awaitingInput(String)
+        case noInput(InputProblem)
+        /// The safe state applies, and the first reading may still be on its way.
+        case awaitingInput(InputProblem)
         /// The safe state applies, as a schedule needs the time.
         case noTime
     }
@@ -41,21 +41,20 @@ struct Controller: Sendable {
             return schedule.contains(step.wall) ? compare(for: relay, past, values, step) : .outsideSchedule
         }
         switch compare(for: relay, past, values, step) {
-        case .noInput(let cause): return .noInput(cause)
-        case .awaitingInput: return .noInput(Self.noTime)
+        case .noInput(let problem): return .noInput(problem)
+        case .awaitingInput: return .noInput(.clockNotSet)
         default: return .noTime
         }
     }
 
-    static let noTime = "the clock is not set"
-
     private func compare(for relay: Relay, _ past: Past?, _ values: CurrentValues, _ step: Step) -> Verdict {
         guard let limits = rule.limits, let series = rule.series else { return .withinSchedule }
         guard let on = limits.on.value(in: step.setpoints), let off = limits.off.value(in: step.setpoints) else {
-            return .noInput(limits.on.fault(in: step.setpoints) ?? limits.off.fault(in: step.setpoints) ?? "")
+            let problems: [InputProblem] = [limits.on, limits.off].compactMap { $0.problem(in: step.setpoints) }
+            return .noInput(problems[0])
         }
         let sign: Double = limits.raisesValue ? 1 : -1
-        guard sign * on <= sign * off else { return .noInput("its limits are the wrong way round") }
+        guard sign * on <= sign * off else { return .noInput(.limitsReversed) }
         func kept(foundOnAt: Duration) -> Double? {
             values.keptValue(of: series, foundOnAt: foundOnAt, since: step.now - rule.maximumAge)?.number(
                 comparedWith: [on, off])
@@ -69,9 +68,9 @@ struct Controller: Sendable {
         switch Input(series, limits: [on, off], maximumAge: rule.maximumAge, for: relay, values, step) {
         case .unseen
         where step.awaitsFirstReading(since: since, for: rule.maximumAge, unless: .controlUnable, rule.name):
-            return .awaitingInput("\(series) has not been seen yet")
-        case .unseen: return .noInput(Input.silence(of: series, rule.maximumAge))
-        case .unusable(let cause): return .noInput(cause)
+            return .awaitingInput(.notSeenYet(series: series))
+        case .unseen: return .noInput(.silent(series: series, maximumAge: rule.maximumAge))
+        case .unusable(let problem): return .noInput(problem)
         case .value(let value, let time):
             if sign * value < sign * on { return .start(time) }
             return sign * value > sign * off ? .stop(time) : .betweenLimits(time)

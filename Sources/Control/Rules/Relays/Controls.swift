@@ -99,8 +99,8 @@ struct Controls: Sendable {
         }
     }
 
-    /// Those of the controls that cannot reach a relay.
-    func conditions(_ step: Step) -> [Condition] {
+    /// Returns a problem for each control that cannot reach one of its relays.
+    func problems(_ step: Step) -> [RuleProblem] {
         controllers.compactMap { controller in
             controller.rule.devices.compactMap { Self.idleness(of: controller.rule, on: $0, step) }.first
         }
@@ -135,20 +135,16 @@ struct Controls: Sendable {
             Demand(device: relay.device, board: step.name, isOn: isOn, source: "the end of control \(control)"), &step)
     }
 
-    /// The condition of a control whose relay is missing, or is switched by a gateway that lacks the control.
-    private static func idleness(of rule: ControlRule, on device: String, _ step: Step) -> Condition? {
-        let states = step.index.relays.filter { $0.content.device == device && step.isPresent($0.entry.author) }
-        let cause: String
+    /// Returns the problem of a control whose relay is missing, or is switched by a gateway that lacks the control.
+    private static func idleness(of rule: ControlRule, on device: String, _ step: Step) -> RuleProblem? {
+        let isOnlyRelay: Bool = rule.devices.count == 1
         if step.offerers(of: device).isEmpty, !step.rules.relays.contains(where: { $0.device == device }) {
-            cause = "no live gateway has the relay \(device)"
-        } else if let gateway = states.first?.entry.author,
-            states.allSatisfy({ $0.entry.author != step.name && $0.content.wanted == nil })
-        {
-            cause = "\(gateway) switches \(device), and does not have this control"
-        } else {
-            return nil
+            return RuleProblem(rule.name, .controlLacksRelay(device, isOnlyRelay: isOnlyRelay))
         }
-        let effect = rule.devices.count == 1 ? "does nothing" : "lacks a relay"
-        return Condition(.controlUnable, rule.name, "control \(rule.name) \(effect): \(cause)")
+        let states = step.index.relays.filter { $0.content.device == device && step.isPresent($0.entry.author) }
+        guard let gateway: String = states.first?.entry.author,
+            states.allSatisfy({ $0.entry.author != step.name && $0.content.wanted == nil })
+        else { return nil }
+        return RuleProblem(rule.name, .controlUnknown(toGateway: gateway, relay: device, isOnlyRelay: isOnlyRelay))
     }
 }

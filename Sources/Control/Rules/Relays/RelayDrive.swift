@@ -32,9 +32,9 @@ struct RelayDrive: Sendable {
         case unlessReported
         /// After a question and one timeout. The answer to a state would hide whether the relay was on until now.
         case afterQuestion
-        case held(RelayGuard.Hold)
+        case held(RelayHold)
 
-        var hold: RelayGuard.Hold? { if case .held(let hold) = self { hold } else { nil } }
+        var hold: RelayHold? { if case .held(let hold) = self { hold } else { nil } }
     }
 
     enum Action {
@@ -61,7 +61,7 @@ struct RelayDrive: Sendable {
     private struct Trouble: Sendable {
         let isOn: Bool
         let since: Duration
-        let obstacle: String
+        let obstacle: RelayObstacle
     }
 
     private struct Pursuit: Sendable {
@@ -89,7 +89,7 @@ struct RelayDrive: Sendable {
         var nextAttempt: Duration
         var answer: Answer?
         var postponedAt: Duration?
-        var hold: RelayGuard.Hold?
+        var hold: RelayHold?
 
         var pausedAt: Duration? { if case .pausing(let time) = stage { time } else { nil } }
 
@@ -268,7 +268,7 @@ struct RelayDrive: Sendable {
                 source: goal.decision.cause.text, stage: isLost ? .pausing(since: now) : .unsent,
                 since: failedSince ?? now, nextAttempt: now)
         }
-        if notReadyReason == nil, goal.gate.hold?.isWaiting == true { pursuit?.since = now }
+        if notReadyReason == nil, goal.gate.hold?.endsByItself == true { pursuit?.since = now }
         pursuit?.hold = goal.gate.hold
         guard let pursuit else {
             restorations.stateLasts(now: now)
@@ -330,15 +330,16 @@ struct RelayDrive: Sendable {
     // MARK: Views
 
     /// Why the wanted state is not confirmed; `nil` if it is.
-    var obstacle: String? {
+    var obstacle: RelayObstacle? {
         guard let pursuit else { return nil }
-        if let cause = notReadyReason ?? pursuit.hold?.obstacle { return cause }
+        if let notReadyReason { return .noLink(notReadyReason) }
+        if let hold = pursuit.hold { return .held(hold) }
         switch pursuit.answer {
-        case .otherState: return "it reports \(pursuit.isOn ? "off" : "on")"
-        case .refused(let reason): return reason
+        case .otherState: return .reportsOtherLevel(isOn: !pursuit.isOn)
+        case .refused(let reason): return .refused(reason)
         case nil where pursuit.attempts == 0 && reported != nil && !takeover.awaitsAnswer:
-            return "something else has switched it"
-        case nil: return "it has not answered"
+            return .switchedByOthers
+        case nil: return .noAnswer
         }
     }
 
@@ -355,7 +356,7 @@ struct RelayDrive: Sendable {
     }
 
     /// `true` if the relay itself has not followed for long.
-    func isFaulty(now: Duration) -> Bool { pursuit?.hold?.isInterlock != true && trouble(now: now) != nil }
+    func isFaulty(now: Duration) -> Bool { pursuit?.hold?.waitsForPartner != true && trouble(now: now) != nil }
 
     private func trouble(now: Duration) -> Trouble? {
         var trouble = handedOver
@@ -368,18 +369,16 @@ struct RelayDrive: Sendable {
         return trouble.flatMap { now - $0.since > max(RuleTiming.relayPatience, relay.timeout) ? $0 : nil }
     }
 
-    func condition(now: Duration) -> Condition? {
+    func problem(now: Duration) -> RuleProblem? {
         let device = relay.device
         switch lastGoal?.decision.cause {
         // The device's own attempts are part of that fault.
         case .protection(.trip): break
         case _ where restorations.isContested && reached != nil && reported != nil:
-            return Condition(.relayConflict, device, "something else keeps switching relay \(device) back")
+            return RuleProblem(device, .relayContested)
         default: break
         }
         guard let trouble = trouble(now: now) else { return nil }
-        return Condition(
-            .relayNotFollowing, device,
-            "relay \(device) should be \(trouble.isOn ? "on" : "off"), but \(trouble.obstacle)")
+        return RuleProblem(device, .relayNotFollowing(wantedOn: trouble.isOn, trouble.obstacle))
     }
 }

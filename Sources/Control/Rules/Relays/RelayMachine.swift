@@ -18,7 +18,7 @@ struct RelayMachine: Sendable {
     /// All gateways have a new site file within this time.
     private static let spreadTime = Duration.seconds(5)
 
-    private(set) var conditions: [Condition] = []
+    private(set) var problems: [RuleProblem] = []
     /// Those of the last steering.
     private(set) var presentPeers: [String] = []
     /// These three have one element for each relay.
@@ -129,9 +129,9 @@ struct RelayMachine: Sendable {
             RelayNames.update(&step)
             checkedNames = step.index.names.records.map(\.entry.id)
         }
-        conditions = []
+        problems = []
         presentPeers = step.duties.presentPeers
-        let ofPeers = guards.compactMap { $0.conditionOfPeers(step) }
+        let ofPeers = guards.compactMap { $0.problemOfPeers(step) }
         differences = Dictionary(ofPeers.map { ($0.subject, differences[$0.subject] ?? step.now) }) { $1 }
         let own = drives.indices.filter { step.switches(drives[$0].relay) }
         for place in drives.indices where !own.contains(place) { follow(place, values, &step) }
@@ -140,14 +140,14 @@ struct RelayMachine: Sendable {
         var waiting: [String: String] = [:]
         // A pump that has failed stops before its partner starts.
         for place in own.filter({ guards[$0].stopCause != nil }) + own.filter({ guards[$0].stopCause == nil }) {
-            guard steer(place, runs, values, &step)?.isInterlock == true else { continue }
+            guard steer(place, runs, values, &step)?.waitsForPartner == true else { continue }
             for partner in drives[place].relay.protections.interlock { waiting[partner] = drives[place].relay.device }
         }
         for place in guards.indices { guards[place].waitingPartner = waiting[guards[place].relay.device] }
-        conditions += ofPeers
-        conditions += RelayRemoval.review(&step)
-        conditions += unserved.serve(&step)
-        conditions += controls.conditions(step)
+        problems += ofPeers
+        problems += RelayRemoval.review(&step)
+        problems += unserved.serve(&step)
+        problems += controls.problems(step)
         removeStaleEntries(&step)
         return own.compactMap { series[$0].step(level: guards[$0].times.level, &step) }
     }
@@ -182,7 +182,7 @@ struct RelayMachine: Sendable {
         guards[place].follow(states, values, step)
         series[place].leaveToPeer()
         perform(drives[place].follow(states, now: step.now), at: place, for: nil, controls: [], &step)
-        if let condition = drives[place].condition(now: step.now) { conditions.append(condition) }
+        if let problem = drives[place].problem(now: step.now) { problems.append(problem) }
         show(nil, of: drives[place].relay, &step)
     }
 
@@ -202,7 +202,7 @@ struct RelayMachine: Sendable {
 
     /// Returns what holds the wanted state back.
     private mutating func steer(_ place: Int, _ runs: [ControlRun], _ values: CurrentValues, _ step: inout Step)
-        -> RelayGuard.Hold?
+        -> RelayHold?
     {
         let requests = RelayRequests(guards[place], partners: partners(of: place, step), runs: runs, values, step)
         let decision = RelayDecision.decide(requests.facts)
@@ -218,7 +218,9 @@ struct RelayMachine: Sendable {
         perform(actions, at: place, for: decision, controls: requests.runningControls(under: decision), &step)
         askAndRenew(place, after: actions, &step)
         let isDoubted = isPursued && goal == nil
-        report(decision, at: place, obstacle: isDoubted ? RelayState.doubt : drives[place].obstacle, ofRequests, &step)
+        report(
+            decision, at: place, obstacle: isDoubted ? .held(.peerMayKnowBetter) : drives[place].obstacle, ofRequests,
+            &step)
         return drives[place].obstacle == nil ? nil : goal?.gate.hold
     }
 
@@ -243,10 +245,7 @@ struct RelayMachine: Sendable {
         let mayOnlyStayOn = protector.usesKeptValue || !bases.isEmpty && bases.allSatisfy { $0 == .keptValue }
         if decision.isOn, mayOnlyStayOn {
             guard !protector.times.stays(true) else { return .unlessReported }
-            // Not every relay can be asked after a start.
-            let isWaiting = protector.times.returnedAt == nil
-            return .held(
-                RelayGuard.Hold(obstacle: "it waits for its report, or for a current value", isWaiting: isWaiting))
+            return .held(.needsReportOrCurrentValue(hasEverReported: protector.times.returnedAt != nil))
         }
         let hold = protector.hold(isOn: decision.isOn, partners: partners(of: place, step), step)
         if let hold = hold ?? holdForPeers(place, step) { return .held(hold) }
@@ -254,7 +253,7 @@ struct RelayMachine: Sendable {
         if decision.isOn, !protector.times.stays(true), let since = differences[relay.device],
             step.now - since < Self.spreadTime
         {
-            return .held(RelayGuard.Hold(obstacle: RelayState.doubt))
+            return .held(.peerMayKnowBetter)
         }
         if decision.isOn, relay.protections.minimumOff > .zero, protector.times.stays(true) { return .unlessReported }
         return !bases.isEmpty && requests.runs.contains(where: \.awaitsReport) ? .afterQuestion : .open
@@ -274,30 +273,30 @@ struct RelayMachine: Sendable {
 
     /// Puts the result into words, for people and for peers.
     private mutating func report(
-        _ decision: RelayDecision?, at place: Int, obstacle: String?, _ ofRequests: [Condition], _ step: inout Step
+        _ decision: RelayDecision?, at place: Int, obstacle: RelayObstacle?, _ ofRequests: [RuleProblem],
+        _ step: inout Step
     ) {
         let relay = drives[place].relay
         if let decision, case .override = decision.cause {
-            let text = "relay \(relay.device) is held \(decision.isOn ? "on" : "off") by an override"
-            conditions.append(Condition(.relayOverridden, relay.device, text + (obstacle.map { ", but " + $0 } ?? "")))
+            problems.append(RuleProblem(relay.device, .relayOverridden(isOn: decision.isOn, obstacle)))
         }
-        let replacement = Rotation.condition(of: relay, level: guards[place].times.level, &step)
-        conditions += ofRequests + guards[place].conditions(step)
-        if let condition = drives[place].condition(now: step.now) ?? replacement { conditions.append(condition) }
+        let replacement = Rotation.reviewReplacement(of: relay, level: guards[place].times.level, &step)
+        problems += ofRequests + guards[place].problems(step)
+        if let problem = drives[place].problem(now: step.now) ?? replacement { problems.append(problem) }
         let state = RelayState(
             device: relay.device, wanted: decision?.isOn, reason: decision?.cause.text,
             reported: drives[place].reported,
-            obstacle: obstacle)
+            obstacle: obstacle?.text)
         show(state, of: relay, &step)
     }
 
     /// A board whose cable returns often reaches a shared relay before its peers, and must not undo what they have
     /// switched.
-    private func holdForPeers(_ place: Int, _ step: Step) -> RelayGuard.Hold? {
+    private func holdForPeers(_ place: Int, _ step: Step) -> RelayHold? {
         guard drives[place].relay.isShared, let time = drives[place].returnedAt,
             step.isolation.expectsPeers(afterReturnAt: time)
         else { return nil }
-        return RelayGuard.Hold(obstacle: RelayState.doubt)
+        return .peerMayKnowBetter
     }
 
     /// - Parameter controls: Those whose runs the state is part of.

@@ -57,9 +57,9 @@ enum RelayRemoval {
         step.add(.record(RelayRecord(kind: kind, device: state.device, board: address.board)))
     }
 
-    /// Returns the conditions.
-    static func review(_ step: inout Step) -> [Condition] {
-        var conditions: [Condition] = []
+    /// Ends the overrides and runs of removed relays, and later their records. Returns the relays that may still be on.
+    static func review(_ step: inout Step) -> [RuleProblem] {
+        var problems: [RuleProblem] = []
         for (entry, record) in step.index.records where record.kind.isOfRemoval {
             let device = record.device
             let isGone = record.kind != .leaving && step.offerers(of: device).isEmpty
@@ -71,12 +71,8 @@ enum RelayRemoval {
             }
             let runs = step.index.phases.filter { $0.content.device == device && $0.content.board == record.board }
             step.remove(overrides.map(\.entry) + runs.map(\.entry))
-            if isFault {
-                let text = "relay \(device) was removed, and may still be on: switch it off at the device"
-                conditions.append(
-                    Condition(.relayNotFollowing, device, text, remedy: "check it; this fault ends after an hour"))
-            }
+            if isFault { problems.append(RuleProblem(device, .relayAbandoned)) }
         }
-        return conditions
+        return problems
     }
 }

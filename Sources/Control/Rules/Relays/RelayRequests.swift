@@ -4,11 +4,11 @@ import Model
 /// What protections, people and rules ask of one relay in one step. It gathers the facts for a ``RelayDecision``, and
 /// afterwards records what that means for each request.
 struct RelayRequests {
-    /// For an alarm whose rule only another gateway has.
+    /// The `max_age` that is assumed for an alarm whose rule only another gateway has.
     private static let defaultMaximumAge = AlarmRule(name: "", series: "").maximumAge
 
     let facts: RelayDecision.Facts
-    /// Those of the controls whose turn the relay has.
+    /// The runs of the controls whose turn the relay has.
     let runs: [ControlRun]
     private let relay: Relay
     private let hasControl: Bool
@@ -16,7 +16,7 @@ struct RelayRequests {
     private let claims: [LedgerIndex.Item<Demand>]
     private let releases: [RuleLedger.Entry]
 
-    /// - Parameter allRuns: Those of all controls.
+    /// - Parameter allRuns: The runs of all controls.
     init(
         _ protector: RelayGuard, partners: [RelayGuard], runs allRuns: [ControlRun], _ values: CurrentValues,
         _ step: Step
@@ -88,30 +88,28 @@ struct RelayRequests {
         return goal
     }
 
-    /// Writes the runs and the state of the demands to the ledger, and returns the conditions.
-    func record(_ decision: RelayDecision?, _ step: inout Step) -> [Condition] {
+    /// Writes the runs and the state of the demands to the ledger, and returns the problems.
+    func record(_ decision: RelayDecision?, _ step: inout Step) -> [RuleProblem] {
         let running = runningControls(under: decision)
-        let conditions = runs.flatMap { run in
+        let problems = runs.flatMap { run in
             run.store(isRunning: running.contains(run.rule.name), hasYielded: hasYielded(run), &step)
         }
-        guard let decision else { return conditions }
-        // They must be served when this has ended.
+        guard let decision else { return problems }
+        // The claims that have lost must be served again when this decision has ended.
         Demands.unconfirm(claims.filter { $0.content.isOn != decision.isOn }, &step)
-        // Otherwise they would wait for the end of the control.
+        // A release would otherwise wait until the control is removed.
         if case .rule = decision.cause, hasControl { step.remove(releases) }
-        return conditions + [conditionOfLosers(to: decision)].compactMap(\.self)
+        return problems + [problemOfLosers(to: decision)].compactMap(\.self)
     }
 
-    private func conditionOfLosers(to decision: RelayDecision) -> Condition? {
-        let device = relay.device
+    /// Returns the problem that the decision denies a request; `nil` if it fulfils all.
+    private func problemOfLosers(to decision: RelayDecision) -> RuleProblem? {
         switch decision.cause {
         case .protection where RelayDecision.decide(facts.withoutProtections)?.isOn == true:
-            return Condition(
-                .relayBlocked, device, "relay \(device) is wanted, but stays off for \(decision.cause.text)")
+            return RuleProblem(relay.device, .relayBlocked(decision.cause))
         case .rule:
-            guard let loser = facts.decidingWishes.first(where: { $0.isOn != decision.isOn }) else { return nil }
-            let text = "relay \(device) is \(decision.isOn ? "on" : "off") for \(decision.cause.text)"
-            return Condition(.relayConflict, device, "\(text), against \(loser.source.text)")
+            guard let loser: Wish = facts.decidingWishes.first(where: { $0.isOn != decision.isOn }) else { return nil }
+            return RuleProblem(relay.device, .relayConflict(decision, loser: loser.source))
         default: return nil
         }
     }

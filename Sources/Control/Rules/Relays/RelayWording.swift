@@ -28,7 +28,7 @@ extension StopCause {
         case .unproven(let proof): Self.text(of: proof) + " does not hold"
         case .failedProof(let proof, let pause): Self.text(of: proof) + " has failed" + Self.text(of: pause)
         case .requirement(let comparison): "it requires \(comparison)"
-        case .unknownRequirement(let unknown): "it requires \(unknown.comparison), and \(unknown.cause)"
+        case .unknownRequirement(let unknown): "it requires \(unknown.comparison), and \(unknown.problem.text)"
         case .interlock(let partner): "\(partner) is on, and the two are interlocked"
         case .trip(let cause, let pause): "\(tripPrefix)(\(cause))" + Self.text(of: pause)
         }
@@ -37,20 +37,6 @@ extension StopCause {
     /// `its proof flow/rate > 2`
     static func text(of proof: [Comparison]) -> String {
         proofPrefix + proof.map(\.description).joined(separator: " and ")
-    }
-
-    /// What happens after a failed proof or a trip.
-    static func outlook(of device: String, pause: Duration?) -> String {
-        pause.map { "it may start again after \($0.text)" } ?? "it stays off until covey override \(device) reset"
-    }
-
-    /// What happens after a trip of this kind.
-    static func outlook(of device: String, after kind: TripKind, pause: Duration?) -> String {
-        switch kind {
-        case .overload: outlook(of: device, pause: pause)
-        case .voltage: "it may start again when the voltage is normal"
-        case .energyLimit: "it stays off until its device begins a new day, or until covey override \(device) reset"
-        }
     }
 
     private static func text(of pause: Duration?) -> String {
@@ -62,7 +48,7 @@ extension Wish.Source {
     var text: String {
         switch self {
         case .alarm(let source): source
-        case .blindAlarm(let source): "\(source), as \(Input.noNetwork)"
+        case .blindAlarm(let source): "\(source), as \(InputProblem.noNetwork.text)"
         case .control(let name, let cause): "control \(name), \(cause.text)"
         }
     }
@@ -77,14 +63,57 @@ extension Wish.ControlCause {
         case .withinSchedule: "within its schedule"
         case .outsideSchedule: "outside its schedule"
         case .standby(let relay): "as \(relay) has the turn"
-        case .unable(let cause): "as " + cause
+        case .unable(let problem): "as " + problem.text
+        }
+    }
+}
+
+extension RelayObstacle {
+    /// The obstacle as a clause. It has no number that changes, as it is saved with the relay's state.
+    var text: String {
+        switch self {
+        case .noLink(let reason), .refused(let reason): reason
+        case .held(let hold): hold.text
+        case .noAnswer: "it has not answered"
+        case .reportsOtherLevel(let isOn): "it reports \(isOn.onOrOff)"
+        case .switchedByOthers: "something else has switched it"
+        case .ambiguousName: "several boards have one of that name"
+        case .noGateway: "no live gateway can switch or maintain it"
+        }
+    }
+}
+
+extension RelayHold {
+    fileprivate var text: String {
+        switch self {
+        case .peerMayKnowBetter: "it waits for a peer or a newer value"
+        case .needsReportOrCurrentValue: "it waits for its report, or for a current value"
+        case .minimumTime(let isOn, _): "it waits for min_\(isOn.onOrOff)"
+        case .minimumOffWithoutReport: "it has not reported its state, and waits for min_off"
+        case .minimumOnWithoutReport: "it has not reported its state, which min_on needs"
+        case .requirementDoubted(let comparison):
+            "it requires \(comparison), and waits for a current value after one that was beyond that"
+        case .partnerIsOn(let partner, _): StopCause.interlock(partner: partner).text
+        case .partnerUnconfirmed(let partner): "\(partner) has not confirmed off, and the two are interlocked"
+        case .interlockPause: "it waits for interlock_pause"
+        }
+    }
+
+    /// The answer to a person whose command it refuses.
+    var refusal: String {
+        switch self {
+        case .minimumTime(let isOn, let rest):
+            "it must stay \(isOn.onOrOff) for another \(rest.roundedUpToSeconds.text) (min_\(isOn.onOrOff))"
+        case .minimumOffWithoutReport(let rest): RelayHold.minimumTime(isOn: false, rest: rest).refusal
+        case .partnerUnconfirmed: "\(text): send it off first"
+        case .interlockPause(let partner, let rest):
+            "\(partner) must stay off for another \(rest.roundedUpToSeconds.text) before (interlock_pause)"
+        default: text
         }
     }
 }
 
 extension RelayState {
-    static let doubt = "it waits for a peer or a newer value"
-
     package var isOverridden: Bool { reason == overrideReason }
 
     var isLeaving: Bool { reason == removalReason }

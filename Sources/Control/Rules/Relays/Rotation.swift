@@ -18,7 +18,7 @@ enum Rotation {
 
         let relay: Relay
         let state: State
-        /// `nil` while it is not known.
+        /// `true` for on; `nil` while the level is not known.
         let level: Bool?
         /// For how long the level has been known.
         let timeInReach: Duration
@@ -29,7 +29,7 @@ enum Rotation {
     /// After an outage of the network, the relays return within this time of each other.
     private static let returnTime = Duration.seconds(15)
 
-    /// - Parameter candidates: At least one, in the order of the configuration.
+    /// - Parameter candidates: The control's relays, in the order of the configuration. There is at least one.
     static func choose(for rule: ControlRule, among candidates: [Candidate], _ step: Step) -> Candidate {
         guard candidates.count > 1 else { return candidates[0] }
         let entries = ControlRun.entries(of: rule, on: candidates.map(\.relay), step)
@@ -44,7 +44,7 @@ enum Rotation {
         }
         let running = candidates[current]
         guard running.state != .available, let next = successor(of: current) else { return running }
-        // The other could not start either.
+        // The interlock would keep the next relay from starting.
         if running.level == nil, next.relay.protections.interlock.contains(running.relay.device) { return running }
         return running.state == .notFollowing && next.timeInReach < returnTime ? running : next
     }
@@ -76,8 +76,9 @@ enum Rotation {
         candidates.flatMap { step.records(.lastRun, of: $0.relay) }.sorted { $0.entry.id < $1.entry.id }
     }
 
-    /// A relay that follows its `off` would otherwise look well, and nobody would know that one pump is left.
-    static func condition(of relay: Relay, level: Bool?, _ step: inout Step) -> Condition? {
+    /// Returns the problem of a relay that was replaced in its last run, and removes that record once it works. A relay
+    /// that follows its `off` would otherwise look well, and nobody would know that one pump is left.
+    static func reviewReplacement(of relay: Relay, level: Bool?, _ step: inout Step) -> RuleProblem? {
         let records = step.records(.replaced, of: relay).map(\.entry)
         guard !records.isEmpty else { return nil }
         let hasReturned =
@@ -91,8 +92,6 @@ enum Rotation {
             step.remove(records)
             return nil
         }
-        let text = "relay \(relay.device) did not follow in its last run, and was replaced"
-        return Condition(
-            .relayNotFollowing, relay.device, text + (level == nil ? "; it does not answer, and may still be on" : ""))
+        return RuleProblem(relay.device, .relayReplaced(isAnswering: level != nil))
     }
 }

@@ -6,52 +6,56 @@ import Model
 struct UnservedDemands: Sendable {
     private static let commandInterval = Duration.seconds(10)
 
-    /// Since when each is unserved, and when it was last tried as a command.
+    /// For each unserved demand, since when it is unserved, and when it was last tried as a command.
     private var waiting: [RuleLedger.EntryID: (since: Duration, triedAt: Duration)] = [:]
 
-    /// Returns the conditions.
-    mutating func serve(_ step: inout Step) -> [Condition] {
-        var conditions: [Condition] = []
-        let confirmed = Set(step.index.confirmations.map(\.content))
-        let overrides = step.index.overrides.map { (entry: $0.entry, content: $0.content.demand) }
-        let open =
-            step.index.releases + step.index.claims.filter { !confirmed.contains($0.entry.id) || $0.content.maintains }
-            + overrides
-        var unserved: [RuleLedger.EntryID: (since: Duration, triedAt: Duration)] = [:]
-        var devices: Set<String> = []
-        // The newest demand of a device supersedes the others.
-        for (entry, demand) in open.sorted(by: { $0.entry.id > $1.entry.id })
-        where devices.insert(demand.device).inserted {
-            let offerers = step.offerers(of: demand.device)
-            let own = step.rules.relays.first { $0.device == demand.device }
-            let isAmbiguous = demand.board == nil && own?.isShared == false && offerers.count > 1
-            let isAway =
-                offerers.isEmpty || own?.isShared == false && demand.board.map { !offerers.contains($0) } ?? false
-            guard isAmbiguous || isAway && step.isResponsible(for: entry.author), !(offerers.isEmpty && own != nil)
-            else { continue }
+    /// Tries the unserved demands as commands, and removes the obsolete ones. Returns those that have waited too long.
+    mutating func serve(_ step: inout Step) -> [RuleProblem] {
+        let earlier = exchange(&waiting, with: [:])
+        let confirmed: Set<RuleLedger.EntryID> = Set(step.index.confirmations.map(\.content))
+        var problems: [RuleProblem] = []
+        for (entry, demand) in Self.newestDemands(confirmed: confirmed, step) {
+            guard let obstacle: RelayObstacle = Self.obstacle(to: demand, of: entry, step) else { continue }
             if isObsolete(entry, demand, step) {
                 step.remove([entry])
                 continue
             }
-            var state = waiting[entry.id] ?? (step.now, step.now - Self.commandInterval)
-            let word = demand.isOn ? "on" : "off"
-            let isOpen = !confirmed.contains(entry.id) && !overrides.contains { $0.entry.id == entry.id }
-            if offerers.isEmpty, demand.board == nil, isOpen, step.now - state.triedAt >= Self.commandInterval {
-                state.triedAt = step.now
-                step.directives.append(.command([demand.device, word], for: entry.id))
+            var times = earlier[entry.id] ?? (step.now, step.now - Self.commandInterval)
+            let isConfirmed: Bool = confirmed.contains(entry.id)
+            let isOverride: Bool = if case .override = entry.content { true } else { false }
+            let mayBeAtOlderGateway: Bool = demand.board == nil && step.offerers(of: demand.device).isEmpty
+            if mayBeAtOlderGateway, !isConfirmed, !isOverride, step.now - times.triedAt >= Self.commandInterval {
+                times.triedAt = step.now
+                step.directives.append(.command([demand.device, demand.isOn.onOrOff], for: entry.id))
             }
-            unserved[entry.id] = state
-            guard step.now - state.since > RuleTiming.relayPatience, !confirmed.contains(entry.id) || demand.maintains
-            else {
-                continue
+            waiting[entry.id] = times
+            if step.now - times.since > RuleTiming.relayPatience, !isConfirmed || demand.maintains {
+                problems.append(RuleProblem(demand.device, .relayNotFollowing(wantedOn: demand.isOn, obstacle)))
             }
-            let cause =
-                isAmbiguous ? "several boards have one of that name" : "no live gateway can switch or maintain it"
-            conditions.append(
-                Condition(.relayNotFollowing, demand.device, "relay \(demand.device) should be \(word), but \(cause)"))
         }
-        waiting = unserved
-        return conditions
+        return problems
+    }
+
+    /// Returns the newest open demand of each device, which supersedes the others.
+    private static func newestDemands(confirmed: Set<RuleLedger.EntryID>, _ step: Step) -> [LedgerIndex.Item<Demand>] {
+        let claims = step.index.claims.filter { !confirmed.contains($0.entry.id) || $0.content.maintains }
+        let overrides = step.index.overrides.map { (entry: $0.entry, content: $0.content.demand) }
+        return (step.index.releases + claims + overrides).sorted { $0.entry.id > $1.entry.id }
+            .distinct(by: \.content.device)
+    }
+
+    /// Returns why no gateway serves the demand; `nil` if one does, or if another gateway looks after it.
+    private static func obstacle(to demand: Demand, of entry: RuleLedger.Entry, _ step: Step) -> RelayObstacle? {
+        let offerers: [String] = step.offerers(of: demand.device)
+        if let own: Relay = step.rules.relays.first(where: { $0.device == demand.device }) {
+            // A gateway that stops offers no duties, and still has its relays.
+            guard !own.isShared, !offerers.isEmpty else { return nil }
+            guard let board: String = demand.board else { return offerers.count > 1 ? .ambiguousName : nil }
+            if offerers.contains(board) { return nil }
+        } else if !offerers.isEmpty {
+            return nil
+        }
+        return step.isResponsible(for: entry.author) ? .noGateway : nil
     }
 
     /// `true` for an override whose time is over, and for a release whose device no rule names any more.

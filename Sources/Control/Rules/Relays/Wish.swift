@@ -2,7 +2,7 @@
 struct Wish: Sendable {
     enum Source {
         case control(String, ControlCause)
-        /// With the `source` of its demand.
+        /// An alarm, named as in the `source` of its demand.
         case alarm(String)
         /// An alarm whose series this board cannot hear.
         case blindAlarm(String)
@@ -10,9 +10,9 @@ struct Wish: Sendable {
 
     enum ControlCause {
         case running, satisfied, resting, withinSchedule, outsideSchedule
-        /// It runs this other relay.
+        /// The control runs this other relay.
         case standby(String)
-        case unable(String)
+        case unable(InputProblem)
     }
 
     /// What the rule knows. Knowledge outranks ignorance.

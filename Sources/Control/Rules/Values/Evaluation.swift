@@ -2,18 +2,20 @@ import Model
 
 /// A list of conditions, compared with the current values. An unknown condition is never true.
 struct Evaluation: Sendable {
+    /// A condition that is neither true nor false.
     struct Unknown: Sendable {
         let comparison: Comparison
-        let cause: String
+        let problem: InputProblem
+
         /// `true` if the first reading may still be on its way.
-        let isUnseen: Bool
+        var isUnseen: Bool { if case .notSeenYet = problem { true } else { false } }
     }
 
     /// The first condition that is known to be false.
     private(set) var failed: Comparison?
-    /// The first that is neither true nor false. One that has been seen goes first.
+    /// The first condition that is neither true nor false. One whose series has been seen goes first.
     private(set) var unknown: Unknown?
-    /// The first that is false for the newest value, which may be of unknown age, as from a broker's queue.
+    /// The first condition that is false for the newest value, which may be of unknown age, as from a broker's queue.
     private(set) var doubted: Comparison?
     /// The time of the oldest value; `nil` if there is none.
     private(set) var oldest: Duration?
@@ -22,10 +24,10 @@ struct Evaluation: Sendable {
 
     var isTrue: Bool { failed == nil && unknown == nil }
 
-    /// That of an empty list, which is true.
+    /// Makes the evaluation of an empty list, which is true.
     init() {}
 
-    /// - Parameter foundOnAt: ``RelayGuard/foundOnAt(now:)``; `nil` accepts only current values.
+    /// - Parameter foundOnAt: See ``RelayKnowledge/foundOnAt(now:)``; `nil` accepts only current values.
     init(
         _ comparisons: [Comparison], maximumAge: Duration, for relay: Relay?, foundOnAt: Duration? = nil,
         _ values: CurrentValues, _ step: Step
@@ -34,7 +36,7 @@ struct Evaluation: Sendable {
         guard !comparisons.isEmpty else { return }
         for comparison in comparisons {
             guard let limit = comparison.threshold.value(in: step.setpoints) else {
-                addUnknown(comparison, comparison.threshold.fault(in: step.setpoints) ?? "")
+                if let problem = comparison.threshold.problem(in: step.setpoints) { addUnknown(comparison, problem) }
                 continue
             }
             let kept = values.keptValue(of: comparison.series, foundOnAt: foundOnAt, since: step.now - maximumAge)
@@ -43,10 +45,10 @@ struct Evaluation: Sendable {
                 continue
             }
             switch Input(comparison.series, limits: [limit], maximumAge: maximumAge, for: relay, values, step) {
-            case .unseen: addUnknown(comparison, "\(comparison.series) has not been seen yet", isUnseen: true)
-            case .unusable(let cause): addUnknown(comparison, cause)
+            case .unseen: addUnknown(comparison, .notSeenYet(series: comparison.series))
+            case .unusable(let problem): addUnknown(comparison, problem)
             case .value(_, let time) where relay != nil && Self.mayBeAsleep(comparison.series, after: time, values):
-                addUnknown(comparison, "\(comparison.series) is offline; set `sleeps = true` if that sensor sleeps")
+                addUnknown(comparison, .mayBeAsleep(series: comparison.series))
             case .value(let value, let time):
                 oldest = min(oldest ?? time, time)
                 if !comparison.holds(value, against: limit) { failed = failed ?? comparison }
@@ -62,8 +64,9 @@ struct Evaluation: Sendable {
         values[series].compactMap(\.current).contains { $0.time == time && values.guessedSleep(after: $0) != nil }
     }
 
-    private mutating func addUnknown(_ comparison: Comparison, _ cause: String, isUnseen: Bool = false) {
-        guard unknown == nil || unknown?.isUnseen == true && !isUnseen else { return }
-        unknown = Unknown(comparison: comparison, cause: cause, isUnseen: isUnseen)
+    private mutating func addUnknown(_ comparison: Comparison, _ problem: InputProblem) {
+        let new: Unknown = Unknown(comparison: comparison, problem: problem)
+        let isMoreCertain: Bool = unknown?.isUnseen == true && !new.isUnseen
+        if unknown == nil || isMoreCertain { unknown = new }
     }
 }

@@ -6,14 +6,12 @@ enum Input {
     case value(Double, time: Duration)
     /// No gateway has had a value of it since this one started.
     case unseen
-    case unusable(cause: String)
-
-    static let noNetwork = "no peer and no sensor answers this board"
+    case unusable(InputProblem)
 
     /// - Parameters:
     ///   - series: `DEVICE/METRIC`.
-    ///   - limits: Those with which the rule compares the value.
-    ///   - relay: The one that depends on it. An output of a board prefers the sensors of that board.
+    ///   - limits: The limits with which the rule compares the value.
+    ///   - relay: The relay that depends on the value. An output of a board prefers the sensors of that board.
     init(
         _ series: String, limits: [Double], maximumAge: Duration, for relay: Relay?, _ values: CurrentValues,
         _ step: Step
@@ -28,19 +26,17 @@ enum Input {
         if known.isEmpty {
             self = .unseen
         } else if fresh.isEmpty {
-            self = .unusable(cause: Self.silence(of: series, maximumAge))
+            self = .unusable(.silent(series: series, maximumAge: maximumAge))
         } else if fresh.count > 1 {
-            self = .unusable(cause: "several boards have \(series)")
+            self = .unusable(.ambiguous(series: series))
         } else if let relay, step.isBlind(relay, to: fresh[0].source) {
-            self = .unusable(cause: Self.noNetwork)
+            self = .unusable(.noNetwork)
         } else if let number = fresh[0].comparedValue?.number(comparedWith: limits) {
             self = .value(number, time: fresh[0].time)
         } else {
-            self = .unusable(cause: "\(series) has no usable value")
+            self = .unusable(.noUsableValue(series: series))
         }
     }
-
-    static func silence(of series: String, _ length: Duration) -> String { "\(series) is silent for \(length.text)" }
 }
 
 extension SiteSeries {
