@@ -8,18 +8,24 @@ import Testing
 @Suite struct HandoverTests {
     /// A relay that a peer has had running, at the gateway that takes it over.
     private struct Successor {
-        var drive: RelayDrive
+        var drive = RelayDrive()
+        var known: RelayKnowledge
         var now = Duration.zero
 
         init(canBeAsked: Bool = true, timer: Duration? = nil) {
             var relay = Relay("pump", isShared: true, safeLevel: false, timeout: .seconds(5))
             relay.canBeAsked = canBeAsked
             relay.protections.deadManTimer = timer
-            drive = RelayDrive(relay, lastReport: nil, now: now)
-            drive.receive(.notReadyReason(nil), now: now)
-            drive.receive(.state(isOn: true), now: now)
+            known = RelayKnowledge(relay, last: nil, now: now)
+            receive(.notReadyReason(nil))
+            receive(.state(isOn: true))
             let state = RelayState(device: "pump", wanted: true, reason: nil, reported: true, obstacle: nil)
-            _ = drive.follow([state], now: now)
+            _ = drive.leaveToPeer([state], known)
+        }
+
+        mutating func receive(_ news: RelayReport) {
+            drive.receive(news, &known, now: now)
+            known.receive(news, now: now)
         }
 
         /// Returns the messages to the relay within so many seconds.
@@ -28,7 +34,7 @@ import Testing
             return (0..<seconds).flatMap { _ in
                 now += .seconds(1)
                 let goal = RelayDrive.Goal(decision: decision, gate: .open, override: nil)
-                return drive.pursue(goal, run: 1, hasNetwork: hasNetwork, now: now).compactMap { action in
+                return drive.pursue(goal, &known, run: 1, hasNetwork: hasNetwork, now: now).compactMap { action in
                     switch action {
                     case .ask: "ask"
                     case .send(let isOn): isOn ? "on" : "off"
@@ -43,7 +49,7 @@ import Testing
     func `a successor only asks, and sends on if the relay answers off`(answer: Bool, messages: [String]) {
         var successor = Successor()
         #expect(Set(successor.want(true, for: 60)) == ["ask"] && !successor.drive.mayRenewTimer)
-        successor.drive.receive(.state(isOn: answer), now: successor.now)
+        successor.receive(.state(isOn: answer))
         #expect(successor.want(true, for: 3) == messages && successor.drive.mayRenewTimer)
     }
 

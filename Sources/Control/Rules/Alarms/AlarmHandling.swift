@@ -154,12 +154,3 @@ enum AlarmHandling {
         Outbox.notify(step.rules.duties(ofNotifiers: change.rule.notify), message, about: nil, &step)
     }
 }
-
-extension Duration {
-    /// Without the parts that people do not ask for: seconds of minutes, minutes of days.
-    var wholeUnits: Duration {
-        let seconds = components.seconds
-        let unit: Int64 = seconds < 120 ? 1 : seconds < 7200 ? 60 : 3600
-        return .seconds(seconds / unit * unit)
-    }
-}

@@ -142,7 +142,7 @@ package struct RuleEngine: Sendable {
     private func deadline(after step: Step) -> Duration? {
         // The timers of relays and of the exchange with peers are checked at each tick.
         let needsEachTick =
-            !relays.drives.isEmpty || !step.duties.knownPeers.isEmpty || !step.isInformed
+            !relays.all.isEmpty || !step.duties.knownPeers.isEmpty || !step.isInformed
             || ledger.index.hasTimedEntries
             || intake.hasOpenBurst || saving.durableRevision != ledger.revision
         return needsEachTick ? step.now : alarms.deadline.orEarlier(derivation.deadline)
@@ -225,7 +225,7 @@ package struct RuleEngine: Sendable {
 
     func diagnosis(_ rules: RuleSet, _ isolation: Isolation, _ index: LedgerIndex) -> Diagnosis {
         Diagnosis(
-            gateway: name, rules: rules, values: values, drives: relays.drives, isolation: isolation,
+            gateway: name, rules: rules, values: values, relays: relays.all, isolation: isolation,
             knownFailures: index.faults.compactMap(\.content.failure),
             startedAt: startedAt ?? isolation.now, now: isolation.now)
     }

@@ -14,7 +14,7 @@ package struct Diagnosis: Sendable {
     let gateway: String
     let rules: RuleSet
     let values: CurrentValues
-    let drives: [RelayDrive]
+    let relays: [ManagedRelay]
     let isolation: Isolation
     /// Those in the ledger.
     let knownFailures: [EquipmentFailure]
@@ -172,13 +172,15 @@ package struct Diagnosis: Sendable {
             reportTime: isSilent ? need.maximumAge : .zero)
     }
 
-    private func absence(of drive: RelayDrive) -> EquipmentFailure? {
-        guard let since = drive.answers.awaitedSince, now - since > drive.relay.timeout else { return nil }
+    private func absence(of drive: ManagedRelay) -> EquipmentFailure? {
+        guard let since = drive.knowledge.answers.awaitedSince, now - since > drive.relay.timeout else { return nil }
         return failure(.unanswered, of: drive.relay, since: since)
     }
 
-    private func stuckFailure(of drive: RelayDrive) -> EquipmentFailure? {
-        drive.refusedLevel.map { failure($0.isOn ? .stuckOff : .stuckOn, of: drive.relay, since: $0.since) }
+    private func stuckFailure(of drive: ManagedRelay) -> EquipmentFailure? {
+        drive.drive.refusedLevel(drive.knowledge).map {
+            failure($0.isOn ? .stuckOff : .stuckOn, of: drive.relay, since: $0.since)
+        }
     }
 
     private func failure(_ kind: EquipmentFailure.Kind, of relay: Relay, since: Duration) -> EquipmentFailure {
@@ -187,9 +189,9 @@ package struct Diagnosis: Sendable {
             initialDuration: now - since)
     }
 
-    private func drive(of device: String) -> RelayDrive? { drives.first { $0.relay.device == device } }
+    private func drive(of device: String) -> ManagedRelay? { relays.first { $0.relay.device == device } }
 
-    private func relay(of series: String) -> RelayDrive? {
+    private func relay(of series: String) -> ManagedRelay? {
         let suffix = "/" + RelaySeries.metric
         return series.hasSuffix(suffix) ? drive(of: String(series.dropLast(suffix.count))) : nil
     }
@@ -206,7 +208,7 @@ package struct Diagnosis: Sendable {
     func isRepaired(_ failure: EquipmentFailure, age: Duration) -> Bool {
         // Gateways differ a little in the beginning of a failure, so evidence must be from after its middle.
         let middle = now - age - failure.initialDuration / 2
-        let answers = drive(of: failure.name)?.answers
+        let answers = drive(of: failure.name)?.knowledge.answers
         let evidence: Duration? =
             switch failure.kind {
             case .silent, .valueless, .erratic:

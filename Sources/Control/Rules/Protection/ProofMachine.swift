@@ -24,50 +24,54 @@ struct ProofMachine: Sendable {
     private var count: Count?
     private var evaluation = Evaluation()
 
-    /// Call it while a peer switches the relay. The duty of a pump whose partner is dead moves faster than a proof can
-    /// fail.
+    /// Call it at each step while a peer switches the relay. The time without a proof is counted here too, as the duty
+    /// of a pump whose partner is dead moves faster than a proof can fail.
     ///
-    /// - Parameter level: As this gateway or that peer has it.
-    mutating func follow(_ relay: Relay, _ times: RelayTimes, level: Bool?, _ values: CurrentValues, _ step: Step) {
-        guard !relay.protections.proof.isEmpty else { return }
-        evaluate(relay, values, step)
-        if level == false || isProven(relay, times, step) {
+    /// - Parameter level: The level as this gateway or that peer has it.
+    mutating func follow(_ known: RelayKnowledge, level: Bool?, _ values: CurrentValues, _ step: Step) {
+        guard !known.relay.protections.proof.isEmpty else { return }
+        evaluate(known.relay, values, step)
+        if level == false || isProven(known, step) {
             count = nil
         } else {
-            _ = advanceCount(level: level, times, isReady: false, now: step.now)
+            _ = advanceCount(level: level, known, countsUnseenTime: false, now: step.now)
         }
     }
 
-    /// Returns why the relay must be off; `nil` if it need not.
-    ///
-    /// - Parameter isReady: `false` while the gateway has no link to the relay, and so perhaps none to the sensor.
-    mutating func step(_ relay: Relay, _ times: RelayTimes, isReady: Bool, _ values: CurrentValues, _ step: inout Step)
-        -> StopCause?
-    {
-        let protections = relay.protections
-        let failures = step.records(.unproven, of: relay).map(\.entry)
+    /// Call it at each step while this gateway switches the relay. Returns why the relay must be off; `nil` if it need
+    /// not.
+    mutating func step(_ known: RelayKnowledge, _ values: CurrentValues, _ step: inout Step) -> StopCause? {
+        let relay: Relay = known.relay
+        let protections: Protections = relay.protections
+        let failures: [RuleLedger.Entry] = step.records(.unproven, of: relay).map(\.entry)
         guard !protections.proof.isEmpty else {
             step.remove(failures)
             return nil
         }
         evaluate(relay, values, step)
-        let lockout = StopCause.failedProof(protections.proof, pause: protections.retryDelay)
-        if failures.contains(where: { entry in protections.retryDelay.map { step.age(of: entry) < $0 } != false }) {
+        let lockout: StopCause = .failedProof(protections.proof, pause: protections.retryDelay)
+        let isLockedOut: Bool = failures.contains { entry in
+            guard let pause: Duration = protections.retryDelay else { return true }
+            return step.age(of: entry) < pause
+        }
+        if isLockedOut {
             count = nil
             return lockout
         }
-        // The flow of the pump that replaces it proves nothing.
-        let isStopping = times.unanswered?.isOn == false && count?.whileOn ?? .zero >= protections.proofTime
-        if times.level != false, !isStopping, isProven(relay, times, step) {
+        // Once the relay is being stopped, a flow may be that of the pump which replaces it.
+        let hasFailed: Bool = count?.whileOn ?? .zero >= protections.proofTime
+        let isStopping: Bool = hasFailed && known.unanswered?.isOn == false
+        if known.level != false, !isStopping, isProven(known, step) {
             count = nil
-            if times.level == true { step.remove(failures) }
+            if known.level == true { step.remove(failures) }
             return nil
         }
-        let wasOn = count?.wasOn == true
-        let counted = advanceCount(level: times.level, times, isReady: isReady, now: step.now)
-        let time = counted.whileOn + (times.level == nil ? counted.whileUnseen : .zero)
+        let wasOn: Bool = count?.wasOn == true
+        // A gateway without a link to the relay may have none to the sensor either.
+        let counted: Count = advanceCount(level: known.level, known, countsUnseenTime: known.hasLink, now: step.now)
+        let time: Duration = counted.whileOn + (known.level == nil ? counted.whileUnseen : .zero)
         guard time >= protections.proofTime else { return nil }
-        guard times.level == false else { return .unproven(protections.proof) }
+        guard known.level == false else { return .unproven(protections.proof) }
         guard wasOn else { return nil }
         step.addRecord(.unproven, of: relay)
         return lockout
@@ -78,21 +82,27 @@ struct ProofMachine: Sendable {
             relay.protections.proof, maximumAge: relay.protections.maximumAge, for: relay, values, step)
     }
 
-    private mutating func advanceCount(level: Bool?, _ times: RelayTimes, isReady: Bool, now: Duration) -> Count {
-        var counted = count ?? Count(countedAt: now, wasOn: false)
-        let elapsed = min(now - exchange(&counted.countedAt, with: now), RuleTiming.longestCountedStep)
-        if exchange(&counted.wasOn, with: level == true), level != nil {
+    /// Adds the time since the last step, and returns the result. The count ends once the relay is known to be off.
+    private mutating func advanceCount(level: Bool?, _ known: RelayKnowledge, countsUnseenTime: Bool, now: Duration)
+        -> Count
+    {
+        var counted: Count = count ?? Count(countedAt: now, wasOn: false)
+        let elapsed: Duration = min(now - counted.countedAt, RuleTiming.longestCountedStep)
+        if counted.wasOn, level != nil {
             counted.whileOn += elapsed
-        } else if isReady {
+        } else if countsUnseenTime {
             counted.whileUnseen += elapsed
         }
-        count = times.mayBeOn ? counted : nil
+        counted.countedAt = now
+        counted.wasOn = level == true
+        count = known.mayBeOn ? counted : nil
         return counted
     }
 
-    private func isProven(_ relay: Relay, _ times: RelayTimes, _ step: Step) -> Bool {
+    /// Returns `true` if the proof holds by values that are not older than the relay's start.
+    private func isProven(_ known: RelayKnowledge, _ step: Step) -> Bool {
         // The sensor may have been faster than the relay's report.
-        let start = step.now - (times.timeOn(relay, step) ?? .zero) - relay.timeout
+        let start: Duration = step.now - (known.timeOn(step) ?? .zero) - known.relay.timeout
         return evaluation.isTrue && evaluation.oldest ?? start >= start
     }
 

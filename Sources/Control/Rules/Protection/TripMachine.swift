@@ -15,52 +15,49 @@ import Model
 ///
 /// Each gateway that hears a trip records it, as the duty may be moving.
 struct TripMachine: Sendable {
-    private enum Run {
-        case mayBeOn
-        case stopped(at: Duration)
-        /// It has not been on since its last trip, or since before this gateway started.
-        case none
-    }
-
+    /// After so many overloads the relay waits for a person.
     private static let lockoutCount = 3
     /// A device may name the cause this long after it has reported off.
     private static let reportTime = Duration.seconds(5)
+    /// A run of this length ends the fault of a trip.
     private static let recoveryTime = Duration.seconds(120)
+    /// An older overload no longer counts towards a lockout.
     private static let memoryTime = Duration.seconds(86_400)
     /// The end of a voltage error may get lost, so Covey tries the relay after this time at the latest.
     private static let longestVoltagePause: Duration = .seconds(1200)
     /// A pump's own start may pull the voltage down. Its repeated starts get pauses that begin with this one.
     private static let firstRestartPause: Duration = .seconds(5)
 
-    private var run: Run
+    /// When the relay has last started.
     private var startedAt: Duration?
     /// The number of voltage trips with only short runs between them.
     private var voltageTrips: Int = 0
     /// When a voltage trip ends whose error is over.
     private var voltageTripEndsAt: Duration?
-    /// Since the end of the last pause.
+    /// For how long the relay has run since the end of the last pause.
     private var runTime = Duration.zero
+    /// The last step in which the relay was on, if that was the step before this one.
     private var countedAt: Duration?
 
-    init(lastReport: Bool?) { run = lastReport == false ? .none : .mayBeOn }
-
-    /// - Parameter isAfterGap: `true` if the relay's state was unknown until this report.
-    mutating func report(isOn: Bool, isAfterGap: Bool, of relay: Relay, _ step: inout Step) {
-        if isOn {
-            switch exchange(&run, with: .mayBeOn) {
-            case .none, .stopped: startedAt = step.now
-            case .mayBeOn: break
-            }
-            Self.endTrip(.voltage, of: relay, &step)
-            if isAfterGap { Self.endTrip(.energyLimit, of: relay, &step) }
-        } else if case .mayBeOn = run {
-            run = .stopped(at: step.now)
+    /// Call it when the relay reports that it is on.
+    ///
+    /// - Parameter known: The knowledge from before that report.
+    mutating func reportOn(_ known: RelayKnowledge, _ step: inout Step) {
+        switch known.run {
+        case .none, .stopped: startedAt = step.now
+        case .mayBeOn: break
         }
+        Self.endTrip(.voltage, of: known.relay, &step)
+        if known.level == nil { Self.endTrip(.energyLimit, of: known.relay, &step) }
     }
 
-    mutating func reportTrip(_ cause: String, of relay: Relay, _ step: inout Step) {
+    /// Call it when the device reports a trip, for a cause such as `overpower`.
+    ///
+    /// - Parameter known: The knowledge from before that report.
+    mutating func reportTrip(_ cause: String, _ known: RelayKnowledge, _ step: inout Step) {
+        let relay: Relay = known.relay
         let hasRun: Bool =
-            switch exchange(&run, with: .none) {
+            switch known.run {
             case .none: false
             case .stopped(let time): step.now - time <= Self.reportTime
             case .mayBeOn: true
@@ -97,11 +94,11 @@ struct TripMachine: Sendable {
         step.addRecord(.tripped, of: relay, detail: cause)
     }
 
-    /// The device has no cause for a trip of this kind any more.
-    mutating func reportEnd(of kind: TripKind, of relay: Relay, _ step: inout Step) {
-        guard kind == .voltage, voltageTrips > 1 else { return Self.endTrip(kind, of: relay, &step) }
+    /// Call it when the device reports no cause for a trip of this kind any more.
+    mutating func reportEnd(of kind: TripKind, _ known: RelayKnowledge, _ step: inout Step) {
+        guard kind == .voltage, voltageTrips > 1 else { return Self.endTrip(kind, of: known.relay, &step) }
         let pause: Duration = Self.firstRestartPause.doubled(voltageTrips - 2, upTo: Self.longestVoltagePause)
-        if case .none = run { voltageTripEndsAt = voltageTripEndsAt ?? step.now + pause }
+        if case .none = known.run { voltageTripEndsAt = voltageTripEndsAt ?? step.now + pause }
     }
 
     /// Ends the relay's trip and its fault, if the trip is of this kind.
@@ -117,12 +114,13 @@ struct TripMachine: Sendable {
     }
 
     /// Call it at each step while this gateway switches the relay.
-    mutating func step(_ relay: Relay, level: Bool?, _ step: inout Step) {
+    mutating func step(_ known: RelayKnowledge, _ step: inout Step) {
+        let relay: Relay = known.relay
         if let end: Duration = voltageTripEndsAt, step.now >= end {
             voltageTripEndsAt = nil
             Self.endTrip(.voltage, of: relay, &step)
         }
-        let since = exchange(&countedAt, with: level == true ? step.now : nil)
+        let since = exchange(&countedAt, with: known.level == true ? step.now : nil)
         guard let trip = step.records(.tripped, of: relay).last, Self.stopCause(of: relay, step) == nil else {
             runTime = .zero
             return
@@ -133,7 +131,7 @@ struct TripMachine: Sendable {
         if trip.content.count > 0 { step.addRecord(.recovered, of: relay, count: trip.content.count) }
     }
 
-    /// `nil` unless a trip keeps the relay off.
+    /// Returns the trip that keeps the relay off; `nil` if none does.
     static func stopCause(of relay: Relay, _ step: Step) -> StopCause? {
         for (entry, trip) in step.records(.tripped, of: relay) {
             let pause = pause(after: trip, of: relay)
@@ -155,7 +153,7 @@ struct TripMachine: Sendable {
         return causes.map { RuleProblem(relay.device, $0) }
     }
 
-    /// `nil` waits for a person, or for the device.
+    /// Returns for how long a trip keeps the relay off; `nil` if it waits for a person, or for the device.
     private static func pause(after trip: RelayRecord, of relay: Relay) -> Duration? {
         switch TripKind(cause: trip.detail) {
         case .overload: trip.count < lockoutCount ? relay.protections.retryDelay : nil

@@ -4,7 +4,7 @@ import Model
 ///
 /// | state | event | next |
 /// |---|---|---|
-/// | idle | a new goal, or a report that is out of date | pursuing: it sends when the ``Gate`` lets it |
+/// | idle | a new goal, or a report that is out of date | pursuing: it sends when the ``RelayGate`` lets it |
 /// | idle | a maintained state is lost | pursuing, after the pause of ``Restorations`` |
 /// | pursuing | no report of that state | it sends again after the timeout, which doubles up to 30 s |
 /// | pursuing | a minimum time of a GPIO output | it sends again twice a second |
@@ -13,57 +13,52 @@ import Model
 ///
 /// After a ``Takeover`` of a running relay, `on` is sent only if the relay answers that it is off.
 struct RelayDrive: Sendable {
+    /// The state to reach, and how.
     struct Goal: Sendable {
         let decision: RelayDecision
-        var gate: Gate
-        /// A new one ends the pauses.
+        var gate: RelayGate.Verdict
+        /// The entry of the active override. A new override ends the pauses of ``Restorations``.
         let override: RuleLedger.EntryID?
-        var maintains = true
-        /// The entries that wait for one confirmation.
+        /// `false` if the state is only reached once, and people may then change it.
+        var maintains: Bool = true
+        /// The demands that wait for the relay's confirmation.
         var unconfirmed: [RuleLedger.EntryID] = []
 
         var isOn: Bool { decision.isOn }
-    }
-
-    /// When the state may be sent.
-    enum Gate: Sendable {
-        case open
-        /// Only if the relay has not reported it. An `on` could cross the `off` of a peer, or that of the device.
-        case unlessReported
-        /// After a question and one timeout. The answer to a state would hide whether the relay was on until now.
-        case afterQuestion
-        case held(RelayHold)
-
-        var hold: RelayHold? { if case .held(let hold) = self { hold } else { nil } }
     }
 
     enum Action {
         case send(isOn: Bool)
         case ask
         case audit(RelayAudit)
+        /// The relay has the state of these demands.
         case confirm([RuleLedger.EntryID])
+
+        /// `true` if the relay will answer the action with its state.
+        var getsAnswer: Bool {
+            switch self {
+            case .send, .ask: true
+            case .audit, .confirm: false
+            }
+        }
     }
 
     private enum State: Sendable {
         case idle
         case pursuing(Pursuit)
-        /// The duty of a relay that nobody reaches moves on before any holder has lost its patience.
-        case handedOver(Trouble)
+        /// A peer has the duty of a relay that this gateway did not reach. That duty moves on before any holder has
+        /// lost its patience, so each remembers the failure.
+        case handedOver(Failure)
     }
 
-    private enum Report: Equatable, Sendable {
-        case unknown
-        /// From before the last attempt, or before the connection.
-        case outdated(isOn: Bool)
-        case fresh(isOn: Bool)
-    }
-
-    private struct Trouble: Sendable {
+    /// A state that the relay has not reached.
+    private struct Failure: Sendable {
         let isOn: Bool
         let since: Duration
         let obstacle: RelayObstacle
     }
 
+    /// The attempts to reach one state.
     private struct Pursuit: Sendable {
         enum Stage: Equatable {
             /// Something else has switched the relay at this time.
@@ -74,72 +69,53 @@ struct RelayDrive: Sendable {
             case ineffective
         }
 
-        /// The last answer that was not the wanted state.
+        /// An answer that was not the wanted state.
         enum Answer {
-            case otherState
+            case otherLevel
             case refused(String)
         }
 
+        /// Identifies the pursuit in the audit trail.
         let id: String
         let isOn: Bool
+        /// Who wants the state, for the audit trail.
         let source: String
         var stage: Stage
+        /// The time from which a failure counts.
         var since: Duration
-        var attempts = 0
+        var attempts: Int = 0
         var nextAttempt: Duration
-        var answer: Answer?
+        var lastAnswer: Answer?
+        /// When a minimum time of the output has last postponed the state.
         var postponedAt: Duration?
         var hold: RelayHold?
 
-        var pausedAt: Duration? { if case .pausing(let time) = stage { time } else { nil } }
-
         mutating func retry(at time: Duration) {
             nextAttempt = time
-            if pausedAt != nil { stage = .unsent }
+            if case .pausing = stage { stage = .unsent }
         }
     }
 
-    private static let longestPause = Duration.seconds(30)
+    private static let longestRetryPause: Duration = .seconds(30)
+    private static let postponedRetryPause: Duration = .milliseconds(500)
 
-    var relay: Relay
-    var position: RelayPosition
-    private(set) var answers: RelayAnswers
-    /// When the relay last came into reach; `nil` if it never was.
-    private(set) var returnedAt: Duration?
-    /// The state that was last confirmed for the present goal.
-    private(set) var reached: Bool?
-    private var state = State.idle
-    private var report = Report.unknown
+    /// The level that the relay has last confirmed for the present goal; `nil` if it has confirmed none.
+    private(set) var confirmedLevel: Bool?
+    private var state: State = .idle
     private var lastGoal: Goal?
-    private var restorations = Restorations()
-    private var notReadyReason: String? = "not connected yet"
-    /// When the relay was asked for its state; `nil` if it has connected since.
-    private var askedAt: Duration?
-    /// Since the relay has last connected.
-    private var sendings = 0
-    private var pursuitCount: UInt64 = 0
+    private var restorations: Restorations = Restorations()
     private var takeover: Takeover = Takeover()
+    /// When the question of ``RelayGate/Verdict/afterQuestion`` was put; `nil` if the relay has connected since.
+    private var askedAt: Duration?
+    private var pursuitCount: UInt64 = 0
 
-    /// - Parameter lastReport: What the ledger has of the relay.
-    init(_ relay: Relay, lastReport: Bool?, now: Duration) {
-        self.relay = relay
-        position = RelayPosition(lastReport: lastReport, now: now)
-        answers = RelayAnswers(now: now)
-    }
-
-    var reported: Bool? {
-        switch report {
-        case .unknown: nil
-        case .outdated(let isOn), .fresh(let isOn): isOn
-        }
-    }
-
+    /// The present pursuit. Setting it to `nil` ends a pursuit, and leaves any other state as it is.
     private var pursuit: Pursuit? {
         get { if case .pursuing(let pursuit) = state { pursuit } else { nil } }
         set { if newValue != nil || pursuit != nil { state = newValue.map(State.pursuing) ?? .idle } }
     }
 
-    private var handedOver: Trouble? { if case .handedOver(let trouble) = state { trouble } else { nil } }
+    private var handedOverFailure: Failure? { if case .handedOver(let failure) = state { failure } else { nil } }
 
     /// `true` if it pursues nothing but the last decision, and nothing holds a forced stop back.
     var isConsistent: Bool {
@@ -149,118 +125,120 @@ struct RelayDrive: Sendable {
 
     // MARK: Events
 
-    mutating func receive(_ news: RelayReport, now: Duration) {
+    /// - Parameter known: The knowledge from before this news. It gets what only the pursuit can tell.
+    mutating func receive(_ news: RelayReport, _ known: inout RelayKnowledge, now: Duration) {
         switch news {
         case .state(let isOn):
             // A relay that is back need not wait for the timeout of an attempt that it never got.
-            if report == .unknown, pursuit?.answer != nil || pursuit?.attempts != 1 { pursuit?.retry(at: now) }
-            if case .refused = pursuit?.answer { returnedAt = now }
-            position.report(isOn: isOn, isFirstAnswer: sendings == 1, now: now)
-            report = .fresh(isOn: isOn)
+            let mayHaveCrossedAttempt: Bool = pursuit?.attempts == 1 && pursuit?.lastAnswer == nil
+            if known.report == .unknown, !mayHaveCrossedAttempt { pursuit?.retry(at: now) }
+            if case .refused = pursuit?.lastAnswer { known.noteBackInReach(now: now) }
             takeover.receiveReport()
-            answers.add(isOn: isOn, now: now)
-            if let wanted = pursuit, wanted.attempts > 0, wanted.isOn != isOn {
-                pursuit?.answer = .otherState
+            if let wanted: Pursuit = pursuit, wanted.attempts > 0, wanted.isOn != isOn {
+                pursuit?.lastAnswer = .otherLevel
                 pursuit?.stage = .ineffective
             }
-        case .notReadyReason(let reason):
-            if reason != nil {
-                position.loseLink(lastReport: reported)
-                answers.expect(now: now)
-                outdateReport()
-                askedAt = nil
-            } else if notReadyReason != nil {
-                pursuit?.retry(at: now)
-                returnedAt = now
-            }
-            notReadyReason = reason
-        case .refused(let reason): pursuit?.answer = .refused(reason)
+        case .notReadyReason(nil): if !known.hasLink { pursuit?.retry(at: now) }
+        case .notReadyReason: askedAt = nil
+        case .refused(let reason): pursuit?.lastAnswer = .refused(reason)
         case .postponed(let reason):
-            if let pursuit { answers.add(isOn: !pursuit.isOn, now: now) }
-            if pursuit?.isOn == true { position.report(isOn: false, isFirstAnswer: false, now: now) }
-            pursuit?.answer = .refused(reason)
+            if let pursuit { known.notePostponement(of: pursuit.isOn, now: now) }
+            pursuit?.lastAnswer = .refused(reason)
             pursuit?.stage = .ineffective
             pursuit?.postponedAt = now
-            pursuit?.retry(at: now + .milliseconds(500))
+            pursuit?.retry(at: now + Self.postponedRetryPause)
         case .presenceChanged:
-            position.beginGap(lastReport: reported, now: now)
-            report = .unknown
-            answers.expect(now: now)
             askedAt = nil
-            sendings = 0
             pursuit?.retry(at: now)
-            pursuit?.answer = nil
+            pursuit?.lastAnswer = nil
         case .commanded, .tripped, .tripEnded: break
         }
     }
 
-    private mutating func outdateReport() { report = reported.map(Report.outdated) ?? .unknown }
-
-    /// A peer or the dead man's timer may have switched the relay, so the next goal is sent again, without a pause.
-    mutating func forgetConfirmedState() {
-        reached = nil
+    /// Makes the next goal a new one, which is sent without a pause. A peer or the dead man's timer may have switched
+    /// the relay.
+    mutating func forgetConfirmedLevel() {
+        confirmedLevel = nil
         if pursuit?.attempts == 0 { pursuit = nil }
-    }
-
-    /// Call it instead of ``pursue(_:run:hasNetwork:now:)`` while another gateway switches the relay.
-    ///
-    /// - Parameter states: What peers show of the relay. There is none during a takeover.
-    mutating func follow(_ states: [RelayState], now: Duration) -> [Action] {
-        if relay.canBeAsked { takeover.follow(states) }
-        if states.contains(where: { $0.reported != nil }) { position.leaveToPeer(now: now) }
-        if states.count == 1 {
-            answers.follow(states[0], isPolled: relay.isPolled, now: now)
-        } else {
-            answers.forgetPeer()
-        }
-        var trouble = handedOver
-        if let pursuit, let obstacle, pursuit.attempts > 0, pursuit.postponedAt == nil {
-            trouble = Trouble(isOn: pursuit.isOn, since: pursuit.since, obstacle: obstacle)
-        }
-        reached = nil
-        let actions = abandon()
-        if let trouble, answers.awaitedSince != nil,
-            states.allSatisfy({ $0.obstacle != nil && $0.wanted == trouble.isOn })
-        {
-            state = .handedOver(trouble)
-        }
-        return actions
-    }
-
-    private mutating func abandon() -> [Action] {
-        guard case .pursuing(let old) = exchange(&state, with: .idle), old.attempts > 0 else { return [] }
-        return [audit(old, old.postponedAt == nil ? .unknown : .failed)]
     }
 
     // MARK: Steps
 
-    /// - Parameters:
-    ///   - goal: `nil` if nobody wants a state.
-    ///   - hasNetwork: `true` if a peer or another device answers this gateway.
-    mutating func pursue(_ goal: Goal?, run: UInt64, hasNetwork: Bool, now: Duration) -> [Action] {
-        if goal?.isOn == false { takeover.end() }
-        var goal: Goal? = goal
-        if takeover.takeAnswer(), reported == true, goal?.gate.hold == nil { goal?.gate = .unlessReported }
-        guard notReadyReason == nil,
-            takeover.scheduleQuestion(to: relay, hasNetwork: hasNetwork, now: now)
-        else { return pursue(goal, run: run, now: now) }
-        answers.expect(now: now)
-        outdateReport()
-        return [.ask] + pursue(goal, run: run, now: now)
+    /// Call it at each step while another gateway switches the relay. Returns the end of an abandoned pursuit.
+    ///
+    /// - Parameter states: What peers show of the relay. There is none during a takeover.
+    mutating func leaveToPeer(_ states: [RelayState], _ known: RelayKnowledge) -> RelayAudit? {
+        if known.relay.canBeAsked { takeover.follow(states) }
+        var failure: Failure? = handedOverFailure
+        if let pursuit, pursuit.attempts > 0, pursuit.postponedAt == nil, let obstacle = obstacle(known) {
+            failure = Failure(isOn: pursuit.isOn, since: pursuit.since, obstacle: obstacle)
+        }
+        confirmedLevel = nil
+        let end: RelayAudit? = abandon(known.relay)
+        guard let failure, known.answers.awaitedSince != nil else { return end }
+        let peersFailToo: Bool = states.allSatisfy { $0.obstacle != nil && $0.wanted == failure.isOn }
+        if peersFailToo { state = .handedOver(failure) }
+        return end
     }
 
-    private mutating func pursue(_ goal: Goal?, run: UInt64, now: Duration) -> [Action] {
-        guard let goal, goal.maintains || !goal.unconfirmed.isEmpty else {
-            reached = nil
-            return abandon()
+    /// Call it at each step while this gateway switches the relay. Returns what must be done now.
+    ///
+    /// - Parameters:
+    ///   - wanted: `nil` if nobody wants a state.
+    ///   - run: The run of this process, for the ids of the audit trail.
+    ///   - hasNetwork: `true` if a peer or another device answers this gateway.
+    mutating func pursue(_ wanted: Goal?, _ known: inout RelayKnowledge, run: UInt64, hasNetwork: Bool, now: Duration)
+        -> [Action]
+    {
+        var goal: Goal? = wanted
+        var actions: [Action] = []
+        if goal?.isOn == false { takeover.end() }
+        if takeover.takeAnswer(), known.reportedLevel == true, goal?.gate.hold == nil { goal?.gate = .unlessReported }
+        if known.hasLink, takeover.scheduleQuestion(to: known.relay, hasNetwork: hasNetwork, now: now) {
+            known.expectReport(now: now)
+            actions.append(.ask)
         }
-        let failedSince = beginningOfFailure(towards: goal)
-        let abandoned = pursuit?.isOn == goal.isOn ? [] : abandon()
-        let earlier = exchange(&lastGoal, with: goal)
-        let isNew = reached != goal.isOn || goal.unconfirmed.contains { earlier?.unconfirmed.contains($0) != true }
-        if isNew || goal.override != nil && goal.override != earlier?.override { restorations = Restorations() }
-        if pursuit == nil, isNew || report != .fresh(isOn: goal.isOn) {
-            let isLost = !isNew && report == .fresh(isOn: !goal.isOn)
+        guard let goal, goal.maintains || !goal.unconfirmed.isEmpty else {
+            confirmedLevel = nil
+            if let end: RelayAudit = abandon(known.relay) { actions.append(.audit(end)) }
+            return actions
+        }
+        let failedSince: Duration? = beginningOfFailure(towards: goal, known)
+        if pursuit?.isOn != goal.isOn, let end: RelayAudit = abandon(known.relay) { actions.append(.audit(end)) }
+        adopt(goal, failedSince: failedSince, known, run: run, now: now)
+        guard let pursuit else {
+            restorations.stateLasts(now: now)
+            return actions
+        }
+        if isReached(pursuit, goal, known) { return actions + complete(pursuit, goal, known.relay, now: now) }
+        return actions + attempt(pursuit, goal, &known, now: now)
+    }
+
+    /// Ends the pursuit. Returns its last line for the audit trail; `nil` if nothing was sent.
+    private mutating func abandon(_ relay: Relay) -> RelayAudit? {
+        guard case .pursuing(let old) = exchange(&state, with: .idle), old.attempts > 0 else { return nil }
+        return audit(old, old.postponedAt == nil ? .unknown : .failed, relay)
+    }
+
+    /// Returns since when the relay has been failing. It does not become sound because another state is wanted of it,
+    /// or because its duty has returned.
+    private func beginningOfFailure(towards goal: Goal, _ known: RelayKnowledge) -> Duration? {
+        if let pursuit, known.report == .unknown { return pursuit.since }
+        guard let failure: Failure = handedOverFailure, failure.isOn == goal.isOn else { return nil }
+        return failure.since
+    }
+
+    /// Begins a pursuit if the goal is new or the relay has lost its state, and gives it the present hold.
+    private mutating func adopt(
+        _ goal: Goal, failedSince: Duration?, _ known: RelayKnowledge, run: UInt64, now: Duration
+    ) {
+        let earlier: Goal? = exchange(&lastGoal, with: goal)
+        let hasNewDemand: Bool = goal.unconfirmed.contains { earlier?.unconfirmed.contains($0) != true }
+        let hasNewOverride: Bool = goal.override != nil && goal.override != earlier?.override
+        let isNew: Bool = confirmedLevel != goal.isOn || hasNewDemand
+        if isNew || hasNewOverride { restorations = Restorations() }
+        if pursuit == nil, isNew || known.report != .fresh(isOn: goal.isOn) {
+            let isLost: Bool = !isNew && known.report == .fresh(isOn: !goal.isOn)
             if isLost { restorations.stateLost() }
             pursuitCount += 1
             pursuit = Pursuit(
@@ -268,117 +246,116 @@ struct RelayDrive: Sendable {
                 source: goal.decision.cause.text, stage: isLost ? .pausing(since: now) : .unsent,
                 since: failedSince ?? now, nextAttempt: now)
         }
-        if notReadyReason == nil, goal.gate.hold?.endsByItself == true { pursuit?.since = now }
+        if known.hasLink, goal.gate.hold?.endsByItself == true { pursuit?.since = now }
         pursuit?.hold = goal.gate.hold
-        guard let pursuit else {
-            restorations.stateLasts(now: now)
-            return abandoned
-        }
-        return abandoned + (complete(pursuit, goal, now: now) ?? attempt(pursuit, goal, now: now))
     }
 
-    /// A relay does not become sound because another state is wanted of it, or because its duty has returned.
-    private func beginningOfFailure(towards goal: Goal) -> Duration? {
-        if let pursuit, report == .unknown { return pursuit.since }
-        return handedOver?.isOn == goal.isOn ? handedOver?.since : nil
-    }
-
-    /// Returns `nil` unless the relay has confirmed the state.
-    private mutating func complete(_ current: Pursuit, _ goal: Goal, now: Duration) -> [Action]? {
-        guard report == .fresh(isOn: goal.isOn) else { return nil }
+    private func isReached(_ current: Pursuit, _ goal: Goal, _ known: RelayKnowledge) -> Bool {
+        guard known.report == .fresh(isOn: goal.isOn) else { return false }
+        if case .unlessReported = goal.gate { return true }
         // A new demand is sent whatever the relay has reported before.
-        if current.stage == .unsent {
-            guard case .unlessReported = goal.gate else { return nil }
-        }
-        state = .idle
-        reached = goal.isOn
-        restorations.stateRestored(now: now)
-        return (current.attempts > 0 ? [audit(current, .done)] : []) + [.confirm(goal.unconfirmed)]
+        return current.stage != .unsent
     }
 
-    private mutating func attempt(_ current: Pursuit, _ goal: Goal, now: Duration) -> [Action] {
-        let pause = restorations.pause(before: goal.decision, safeLevel: relay.safeLevel)
-        guard notReadyReason == nil, now >= current.pausedAt.map({ $0 + pause }) ?? current.nextAttempt,
-            !takeover.awaitsAnswer
-        else { return [] }
+    private mutating func complete(_ current: Pursuit, _ goal: Goal, _ relay: Relay, now: Duration) -> [Action] {
+        state = .idle
+        confirmedLevel = goal.isOn
+        restorations.stateRestored(now: now)
+        let confirmation: Action = .confirm(goal.unconfirmed)
+        return current.attempts > 0 ? [.audit(audit(current, .done, relay)), confirmation] : [confirmation]
+    }
+
+    /// Returns the next attempt, if it is due and the gate lets it through.
+    private mutating func attempt(_ current: Pursuit, _ goal: Goal, _ known: inout RelayKnowledge, now: Duration)
+        -> [Action]
+    {
+        assert(current.isOn == goal.isOn, "relay \(known.relay.device) pursues another state than its goal")
+        let relay: Relay = known.relay
+        var dueAt: Duration = current.nextAttempt
+        if case .pausing(let since) = current.stage {
+            dueAt = since + restorations.pause(before: goal.decision, safeLevel: relay.safeLevel)
+        }
+        guard known.hasLink, now >= dueAt, !takeover.awaitsAnswer else { return [] }
         switch goal.gate {
         case .held: return []
-        case .afterQuestion where askedAt == nil:
-            askedAt = now
-            return [.ask]
-        case .afterQuestion where now < (askedAt ?? now) + relay.timeout: return []
-        case .open, .unlessReported, .afterQuestion: break
+        case .afterQuestion:
+            guard let askedAt else {
+                askedAt = now
+                return [.ask]
+            }
+            if now < askedAt + relay.timeout { return [] }
+        case .open, .unlessReported: break
         }
-        if goal.isOn, current.stage != .ineffective { position.mayBeOn(now: now) }
-        if reached != goal.isOn { reached = nil }
-        sendings += 1
-        answers.expect(now: now)
-        var next = current
-        next.stage = .sent
-        next.attempts += 1
-        next.nextAttempt = now + max(relay.timeout, relay.timeout.doubled(current.attempts, upTo: Self.longestPause))
-        state = .pursuing(next)
-        outdateReport()
-        return (current.attempts == 0 ? [audit(current, .attempt)] : []) + [.send(isOn: goal.isOn)]
+        known.noteAttempt(isOn: goal.isOn, mayWork: current.stage != .ineffective, now: now)
+        if confirmedLevel != goal.isOn { confirmedLevel = nil }
+        let pause: Duration = relay.timeout.doubled(current.attempts, upTo: Self.longestRetryPause)
+        pursuit?.stage = .sent
+        pursuit?.attempts += 1
+        pursuit?.nextAttempt = now + max(relay.timeout, pause)
+        let message: Action = .send(isOn: goal.isOn)
+        return current.attempts == 0 ? [.audit(audit(current, .attempt, relay)), message] : [message]
     }
 
-    private func audit(_ pursuit: Pursuit, _ stage: RelayAudit.Stage) -> Action {
-        .audit(
-            RelayAudit(device: relay.device, id: pursuit.id, isOn: pursuit.isOn, stage: stage, source: pursuit.source))
+    private func audit(_ pursuit: Pursuit, _ stage: RelayAudit.Stage, _ relay: Relay) -> RelayAudit {
+        RelayAudit(device: relay.device, id: pursuit.id, isOn: pursuit.isOn, stage: stage, source: pursuit.source)
     }
 
     // MARK: Views
 
-    /// Why the wanted state is not confirmed; `nil` if it is.
-    var obstacle: RelayObstacle? {
+    /// Returns why the wanted state is not confirmed; `nil` if it is.
+    func obstacle(_ known: RelayKnowledge) -> RelayObstacle? {
         guard let pursuit else { return nil }
-        if let notReadyReason { return .noLink(notReadyReason) }
-        if let hold = pursuit.hold { return .held(hold) }
-        switch pursuit.answer {
-        case .otherState: return .reportsOtherLevel(isOn: !pursuit.isOn)
+        if let reason: String = known.linkProblem { return .noLink(reason) }
+        if let hold: RelayHold = pursuit.hold { return .held(hold) }
+        switch pursuit.lastAnswer {
+        case .otherLevel: return .reportsOtherLevel(isOn: !pursuit.isOn)
         case .refused(let reason): return .refused(reason)
-        case nil where pursuit.attempts == 0 && reported != nil && !takeover.awaitsAnswer:
-            return .switchedByOthers
-        case nil: return .noAnswer
+        case nil:
+            let owesNothing: Bool = pursuit.attempts == 0 && known.reportedLevel != nil && !takeover.awaitsAnswer
+            return owesNothing ? .switchedByOthers : .noAnswer
         }
     }
 
-    /// The wanted state, if the relay answers it with the other one.
-    var refusedLevel: (isOn: Bool, since: Duration)? {
-        guard let pursuit, pursuit.answer != nil, reported == !pursuit.isOn, pursuit.hold == nil else { return nil }
+    /// Returns the wanted level, if the relay answers it with the other one, and since when it does so.
+    func refusedLevel(_ known: RelayKnowledge) -> (isOn: Bool, since: Duration)? {
+        guard let pursuit, pursuit.lastAnswer != nil, pursuit.hold == nil, known.reportedLevel == !pursuit.isOn else {
+            return nil
+        }
         return (pursuit.isOn, pursuit.since)
     }
 
-    /// `false` while the relay must go off and nothing but itself is in the way, or may have been stopped by a peer.
+    /// `false` while the relay must go off and nothing but itself is in the way, or while a peer may have stopped it.
     var mayRenewTimer: Bool {
         let isStopping: Bool = pursuit?.isOn == false && pursuit?.hold == nil
         return !isStopping && !takeover.awaitsAnswer
     }
 
-    /// `true` if the relay itself has not followed for long.
-    func isFaulty(now: Duration) -> Bool { pursuit?.hold?.waitsForPartner != true && trouble(now: now) != nil }
-
-    private func trouble(now: Duration) -> Trouble? {
-        var trouble = handedOver
-        if let pursuit, let obstacle {
-            var since = max(pursuit.postponedAt ?? pursuit.since, pursuit.since)
-            // The duty of a polled relay wanders while no board reaches it, and each holder begins a new pursuit.
-            if relay.isPolled, let awaitedSince: Duration = answers.awaitedSince { since = min(since, awaitedSince) }
-            trouble = Trouble(isOn: pursuit.isOn, since: since, obstacle: obstacle)
-        }
-        return trouble.flatMap { now - $0.since > max(RuleTiming.relayPatience, relay.timeout) ? $0 : nil }
+    /// Returns `true` if the relay itself has not followed for long. A wait for an interlocked relay is no fault of its
+    /// own.
+    func isFaulty(_ known: RelayKnowledge, now: Duration) -> Bool {
+        pursuit?.hold?.waitsForPartner != true && lastingFailure(known, now: now) != nil
     }
 
-    func problem(now: Duration) -> RuleProblem? {
-        let device = relay.device
-        switch lastGoal?.decision.cause {
-        // The device's own attempts are part of that fault.
-        case .protection(.trip): break
-        case _ where restorations.isContested && reached != nil && reported != nil:
-            return RuleProblem(device, .relayContested)
-        default: break
+    /// Returns the problem of a relay that does not reach its state, or keeps losing it.
+    func problem(_ known: RelayKnowledge, now: Duration) -> RuleProblem? {
+        // The device's own attempts after a trip are part of that fault.
+        let hasTripped: Bool = if case .protection(.trip) = lastGoal?.decision.cause { true } else { false }
+        let follows: Bool = confirmedLevel != nil && known.reportedLevel != nil
+        if restorations.isContested, follows, !hasTripped { return RuleProblem(known.relay.device, .relayContested) }
+        return lastingFailure(known, now: now).map {
+            RuleProblem(known.relay.device, .relayNotFollowing(wantedOn: $0.isOn, $0.obstacle))
         }
-        guard let trouble = trouble(now: now) else { return nil }
-        return RuleProblem(device, .relayNotFollowing(wantedOn: trouble.isOn, trouble.obstacle))
+    }
+
+    private func lastingFailure(_ known: RelayKnowledge, now: Duration) -> Failure? {
+        var failure: Failure? = handedOverFailure
+        if let pursuit, let obstacle: RelayObstacle = obstacle(known) {
+            var since: Duration = max(pursuit.postponedAt ?? pursuit.since, pursuit.since)
+            // The duty of a polled relay wanders while no board reaches it, and each holder begins a new pursuit.
+            if known.relay.isPolled, let awaited: Duration = known.answers.awaitedSince { since = min(since, awaited) }
+            failure = Failure(isOn: pursuit.isOn, since: since, obstacle: obstacle)
+        }
+        guard let failure, now - failure.since > max(RuleTiming.relayPatience, known.relay.timeout) else { return nil }
+        return failure
     }
 }

@@ -18,10 +18,10 @@ struct RelayRequests {
 
     /// - Parameter allRuns: The runs of all controls.
     init(
-        _ protector: RelayGuard, partners: [RelayGuard], runs allRuns: [ControlRun], _ values: CurrentValues,
+        _ managed: ManagedRelay, partners: [ManagedRelay], runs allRuns: [ControlRun], _ values: CurrentValues,
         _ step: Step
     ) {
-        let relay = protector.relay
+        let relay = managed.relay
         let controls = allRuns.filter { $0.rule.devices.contains(relay.device) }
         let override = Demands.activeOverride(of: relay, step)
         let releases = step.index.releases.filter { Demands.applies($0.content, to: relay, step) }
@@ -32,8 +32,8 @@ struct RelayRequests {
         hasControl = !controls.isEmpty
         claims = Demands.claims(on: relay, step)
         facts = RelayDecision.Facts(
-            safeLevel: relay.safeLevel, stop: protector.stopCause(beside: partners, step),
-            waitingPartner: protector.partnerNeedingOff(now: step.now),
+            safeLevel: relay.safeLevel, stop: managed.stopCause(beside: partners, step),
+            waitingPartner: managed.partnerNeedingOff(now: step.now),
             isLeaving: !step.records(.leaving, of: relay).isEmpty, override: override?.isOn,
             wishes: controls.map { $0.relay.device == relay.device ? $0.wish : $0.standbyWish }
                 + claims.map { Self.wish(of: $0, on: relay, values, step) },
@@ -71,7 +71,7 @@ struct RelayRequests {
 
     private func hasYielded(_ run: ControlRun) -> Bool { facts.wishes.contains(where: run.wish.yields) }
 
-    func goal(for decision: RelayDecision, gate: RelayDrive.Gate, _ step: Step) -> RelayDrive.Goal {
+    func goal(for decision: RelayDecision, gate: RelayGate.Verdict, _ step: Step) -> RelayDrive.Goal {
         var goal = RelayDrive.Goal(decision: decision, gate: gate, override: override)
         switch decision.cause {
         case .rule:

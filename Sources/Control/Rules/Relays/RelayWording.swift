@@ -20,6 +20,17 @@ extension RelayDecision.Cause {
         case .release(let source): source
         }
     }
+
+    /// Returns the answer to a person whose command must not start the relay.
+    ///
+    /// - Parameter overrideRest: The time until the relay's override ends; `nil` if it has none.
+    func refusal(to relay: Relay, overrideRest: Duration?) -> String {
+        if case .protection(let stop) = self { return "it stays off, as " + stop.text }
+        guard let rest: Duration = overrideRest?.roundedUpToSeconds.wholeUnits else {
+            return "it stays off for " + text
+        }
+        return "an override holds it off for another \(rest.text) (covey override \(relay.device) --undo)"
+    }
 }
 
 extension StopCause {
@@ -34,7 +45,7 @@ extension StopCause {
         }
     }
 
-    /// `its proof flow/rate > 2`
+    /// Returns a phrase such as `its proof flow/rate > 2`.
     static func text(of proof: [Comparison]) -> String {
         proofPrefix + proof.map(\.description).joined(separator: " and ")
     }

@@ -1,4 +1,5 @@
-/// What a gateway knows of the position of a relay, whatever is wanted of it.
+/// The part of ``RelayKnowledge`` that says since when a relay may have been off. That time does not count towards
+/// `max_on`.
 ///
 /// | position | event | next |
 /// |---|---|---|
@@ -35,7 +36,7 @@ struct RelayPosition: Sendable {
         levelBeforeGap = lastReport
     }
 
-    /// `nil` unless the relay is known to be off.
+    /// The earliest time since which the relay may have been off; `nil` unless it is known to be off.
     var offSince: Duration? { if case .off(let since) = state { since } else { nil } }
 
     /// - Parameter isFirstAnswer: `true` if the report may only be the effect of the first state that this gateway
@@ -52,20 +53,22 @@ struct RelayPosition: Sendable {
         }
     }
 
-    /// The gateway has lost its link, and the relay may have lost its level meanwhile.
+    /// Records that the gateway has lost its link. The relay may have lost its level meanwhile.
     mutating func loseLink(lastReport: Bool?) { levelBeforeGap = lastReport ?? levelBeforeGap }
 
+    /// Records that the relay has gone offline or has come back, so that its level is unknown.
     mutating func beginGap(lastReport: Bool?, now: Duration) {
         loseLink(lastReport: lastReport)
         lostAt = lostAt ?? now
         if case .on = state { state = .unknown(since: now) }
     }
 
-    mutating func mayBeOn(now: Duration) {
+    /// Records that `on` is sent, and may work.
+    mutating func noteStartAttempt(now: Duration) {
         if case .off = state { state = .unknown(since: now) }
     }
 
-    /// Another gateway reaches the relay, so this one cannot say that it was off until now.
+    /// Records that another gateway reaches the relay, so this one cannot say that it was off until now.
     mutating func leaveToPeer(now: Duration) {
         lostLevel = nil
         lostAt = nil
@@ -73,5 +76,6 @@ struct RelayPosition: Sendable {
         state = .unknown(since: now)
     }
 
+    /// Returns once the level that the relay has lost during a gap.
     mutating func takeLostLevel() -> Bool? { lostLevel.take() }
 }

@@ -1,0 +1,82 @@
+import Model
+
+/// Decides when the dead man's timer of a relay that is on is renewed, and notices when it has run out.
+///
+/// A renewal is an `on`, and would start a relay whose report of off was lost. So the relay is asked first. One that
+/// does not answer gets the renewal all the same, as not every device can be asked.
+struct DeadManTimer: Sendable {
+    enum Action {
+        case ask
+        case renew
+    }
+
+    /// Two renewals may be lost, and a takeover needs time.
+    private static let renewalsPerPeriod: Int = 4
+    /// The longest wait for the answer before a renewal.
+    private static let answerTime: Duration = .seconds(1)
+
+    /// `nil` if the relay may lack its timer.
+    private var renewedAt: Duration?
+    private var askedAt: Duration?
+    /// The time of the last report, if that has said `on`.
+    private var reportedOnAt: Duration?
+    /// The timer from before an edit, and the time until which it may still run in the device.
+    private var former: (length: Duration, until: Duration)?
+    private var hasExpired: Bool = false
+
+    /// Records an edit of the timer's length.
+    mutating func changeLength(from old: Duration?, to new: Duration?, now: Duration) {
+        if let old, old != new { former = (old, now + old) }
+    }
+
+    /// Records that the rules have sent `on`, which starts the timer anew.
+    mutating func noteRenewal(now: Duration) {
+        renewedAt = now
+        askedAt = nil
+    }
+
+    /// Records that the relay may be on without its timer, so that a renewal is due.
+    mutating func forgetRenewal() {
+        renewedAt = nil
+        askedAt = nil
+    }
+
+    /// Call it at each step while a peer switches the relay.
+    mutating func leaveToPeer() {
+        forgetRenewal()
+        hasExpired = false
+    }
+
+    /// - Parameter known: The knowledge from before this report.
+    mutating func receiveState(isOn: Bool, _ known: RelayKnowledge, now: Duration) {
+        let wasStartedByOthers: Bool = isOn && !known.isOnOrStarting
+        if wasStartedByOthers { forgetRenewal() }
+        let lastOnReport: Duration? = exchange(&reportedOnAt, with: isOn ? now : nil)
+        let isUnexpectedStop: Bool = !isOn && known.unanswered?.isOn != false
+        guard isUnexpectedStop, let lastOnReport, let length = known.relay.protections.deadManTimer else { return }
+        // Renewals have answers, so a long time without a report means that they have not arrived.
+        if now - lastOnReport >= length / 2 { hasExpired = true }
+    }
+
+    /// Returns `true` once after the timer has switched the relay off.
+    mutating func takeExpiry() -> Bool { exchange(&hasExpired, with: false) }
+
+    /// Returns the message that is due. Call it only while the relay may stay on.
+    mutating func step(_ known: RelayKnowledge, now: Duration) -> Action? {
+        let formerLength: Duration? = former.flatMap { now < $0.until ? $0.length : nil }
+        guard let length: Duration = known.relay.protections.deadManTimer.orEarlier(formerLength) else { return nil }
+        let isStopping: Bool = known.unanswered?.isOn == false && !known.isAnswerOverdue(now: now)
+        guard known.hasLink, known.level == true, !isStopping, !known.isCatchingUp(now: now) else { return nil }
+        if let renewedAt, now - renewedAt < length / Self.renewalsPerPeriod { return nil }
+        let patience: Duration = min(Self.answerTime, length / (2 * Self.renewalsPerPeriod))
+        let isConfirmedOn: Bool = reportedOnAt.map { now - $0 <= patience } == true
+        let hasWaitedEnough: Bool = askedAt.map { now - $0 >= patience } == true
+        if isConfirmedOn || hasWaitedEnough {
+            noteRenewal(now: now)
+            return .renew
+        }
+        guard askedAt == nil else { return nil }
+        askedAt = now
+        return .ask
+    }
+}
