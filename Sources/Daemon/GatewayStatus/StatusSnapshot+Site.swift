@@ -17,7 +17,8 @@ extension AlarmDocument {
 
 /// The state of rules and notifiers.
 package struct MonitoringSnapshot: Sendable {
-    package var conditions: [Condition]
+    package var notifierConditions: [Condition] = []
+    let ruleConditions: [Condition]
     package var skippedReadings: UInt64
     package var lostNotifications: UInt64
     /// The active alarms of the site; `nil` without one.
@@ -27,10 +28,10 @@ package struct MonitoringSnapshot: Sendable {
     let diagnosis: Diagnosis?
 
     package init(
-        conditions: [Condition] = [], skippedReadings: UInt64 = 0, lostNotifications: UInt64 = 0,
+        ruleConditions: [Condition] = [], skippedReadings: UInt64 = 0, lostNotifications: UInt64 = 0,
         siteAlarms: [AlarmDocument]? = nil, heardSeries: Set<Series> = [], diagnosis: Diagnosis? = nil
     ) {
-        self.conditions = conditions
+        self.ruleConditions = ruleConditions
         self.skippedReadings = skippedReadings
         self.lostNotifications = lostNotifications
         self.siteAlarms = siteAlarms

@@ -46,6 +46,8 @@ package final class StatusSnapshot: Sendable {
     package let now: MonotonicInstant
     /// The most severe come first. Only `init` sets them.
     package nonisolated(unsafe) private(set) var conditions: [Condition] = []
+    /// The conditions of this gateway that the rules have not found themselves. Only `init` sets them.
+    package nonisolated(unsafe) private(set) var conditionsBesideRules: [Condition] = []
 
     package init(
         gateway: String, node: NodeID, version: String, uptime: Duration, process: ProcessHistory, core: GatewayCore,
@@ -75,23 +77,28 @@ package final class StatusSnapshot: Sendable {
         self.overlay = overlay
         self.configuration = configuration
         self.now = now
-        let present = presentConditions + references
+        let before: [Condition] = conditionsOfParts
+        var after: [Condition] = conditionsOfProcess + references
         let own = monitor.history.withLock { history in
-            let losses = history.losses(
+            after += history.losses(
                 of: core, brokers: brokers, monitoring: monitoring, lastRejections: devices.lastRejections,
                 reported: devices.reported, isDeviceTableFull: devices.isTableFull,
                 now: now)
-            let all = history.date(present + losses, now: now, wall: wall)
+            let all = history.date(before + monitoring.ruleConditions + after, now: now, wall: wall)
             return Condition.Severity.allCases.reversed().flatMap { severity in all.filter { $0.severity == severity } }
         }
         // Its parts have stopped on purpose.
-        if case .left = cluster?.departure {
+        if hasLeftCluster {
             conditions = own.filter { $0.code == ConditionKind.leavingCluster.code || $0.severity == .failed }
+            conditionsBesideRules = conditions
             return
         }
+        conditionsBesideRules = before + after
         let all = PeerConditions.merge(core.conditionsOfPeers, into: own)
         conditions = monitoring.diagnosis?.explained(all, wall: wall) ?? all
     }
+
+    package var hasLeftCluster: Bool { if case .left = cluster?.departure { true } else { false } }
 
     /// Differs after a change that a page must show at once. Counters are not among them.
     package var digest: Int {

@@ -326,7 +326,7 @@ import Testing
         let all = (0..<700).flatMap { _ in
             site.run(
                 1,
-                conditions: [Condition(.brokerUnavailable, "local", "broker local is lost")] + site.machine.conditions)
+                conditions: [Condition(.brokerUnavailable, "local", "broker local is lost")])
             return site.messages().compactMap { $0["text"] }
         }
         #expect(all.count == 2 && all[1].contains("sensor air/t is silent. That stops control heating"))
@@ -397,7 +397,7 @@ import Testing
         func run() -> [String] {
             for _ in 0..<32 {
                 site.freeze(for: 2)
-                site.run(1, conditions: others + site.machine.conditions)
+                site.run(1, conditions: others)
             }
             return site.messages().compactMap { $0["text"] }
         }

@@ -230,7 +230,7 @@ struct LoneRules {
         for _ in 0..<seconds {
             now += .seconds(1)
             if let value { store(reading(value)) }
-            step(.conditions(conditions))
+            step(.faultCheck(conditions))
             step(.tick)
         }
     }
@@ -249,7 +249,7 @@ struct LoneRules {
         for _ in 0..<seconds {
             now += .seconds(1)
             step(.inputs(values.map { .stored(reading($1, of: $0)) }))
-            step(.conditions(machine.conditions))
+            step(.faultCheck([]))
             step(.tick)
         }
     }

@@ -12,7 +12,7 @@ struct RuleGoldenTests {
     private let key = AlarmKey(duty: DutyID(2), subject: "s", owner: "o")
     private let source = SiteSeries(Series(device: DeviceID("d"), metric: "m", unit: "u"), board: "b")
     private let demand = Demand(device: "d", board: "b", isOn: true, source: "s")
-    private let fault = Fault(code: "c", subject: "s", gateway: "g", text: "t")
+    private let fault = Fault(kind: ConditionKind(code: "c"), subject: "s", gateway: "g", sentence: "t")
 
     private func entry(_ content: RuleLedger.Content) -> RuleLedger.Entry {
         RuleLedger.Entry(id: id, author: "n", time: UnixTime(1000), isTimeTrusted: true, content: content)
@@ -69,7 +69,7 @@ struct RuleGoldenTests {
         try check(
             .sent(notification), "0e03000000000000000170010200000000000000017301016f0100016b00017601016301730101670174")
         try check(.fault(fault), "06016301730101670174")
-        try check(.toldFault(fault, notifier: DutyID(3)), "070163017301016701740300000000000000")
+        try check(.notifiedFault(fault, notifier: DutyID(3)), "070163017301016701740300000000000000")
     }
 
     @Test func `the numbers of common words`() throws {

@@ -15,6 +15,15 @@ package struct ConditionKind: Hashable, Sendable {
         self.remedy = remedy
     }
 
+    /// Makes the kind with this code. A code of a later version gets no meaning and no remedy.
+    package init(code: String) { self = Self.byCode[code] ?? ConditionKind(code, .degraded, "", remedy: "") }
+
+    package static func == (left: ConditionKind, right: ConditionKind) -> Bool { left.code == right.code }
+
+    package func hash(into hasher: inout Hasher) { hasher.combine(code) }
+
+    private static let byCode: [String: ConditionKind] = Dictionary(uniqueKeysWithValues: all.map { ($0.code, $0) })
+
     package static let diskNotWritable = ConditionKind(
         "disk-not-writable", .failed, "The ring cannot be written, so readings stay in memory.",
         remedy: "check the card: it may be full, read-only or worn out")
@@ -417,6 +426,9 @@ extension ConditionKind {
         /// It passes to the next gateway that switches the relay.
         case relay
     }
+
+    /// Whose fault a condition of this kind is; `nil` if people are not notified of it.
+    package var faultScope: FaultScope? { Self.faultScopes[code] }
 
     /// The kinds of faults, by their codes.
     package static let faultScopes: [String: FaultScope] = {

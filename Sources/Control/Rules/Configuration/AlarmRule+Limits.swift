@@ -16,6 +16,9 @@ extension AlarmRule {
     /// `true` if a limit in a bucket has never had a value.
     var lacksLimit: Bool { aboveKey != nil && above == nil || belowKey != nil && below == nil }
 
+    /// `true` if the pattern asks for the on/off series of relays. A pattern such as `pump/*` means only their sensors.
+    var namesRelaySeries: Bool { series.pattern.hasSuffix(RelaySeries.metric) }
+
     /// Stands for the series in the alarm that no series has matched the rule.
     var absence: String { "no \(series.pattern)" }
 

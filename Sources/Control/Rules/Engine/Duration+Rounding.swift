@@ -1,4 +1,6 @@
 extension Duration {
+    var wholeSeconds: Duration { .seconds(components.seconds) }
+
     var roundedUpToSeconds: Duration { .seconds(components.seconds + (components.attoseconds > 0 ? 1 : 0)) }
 
     /// The duration as people say it: in seconds up to two minutes, in minutes up to two hours, and then in hours.

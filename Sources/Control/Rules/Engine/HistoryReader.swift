@@ -5,7 +5,7 @@ struct HistoryReader: Sendable {
     /// When this process has started, and the time of the last reading that the ring had then.
     private var start: (time: Duration, lastStored: UnixTime?)?
     private var isWaiting: Bool = false
-    /// The series whose rhythms are needed, as the last look at the conditions has found them.
+    /// The series whose rhythms are needed, as the last fault check has found them.
     var quietSeries: [SiteSeries] = []
 
     /// Only the first call counts.

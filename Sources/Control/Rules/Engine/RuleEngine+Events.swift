@@ -13,8 +13,9 @@ extension RuleEngine {
         case ring(RingSnapshot)
         /// The answer to ``Directive/readHistory(_:)``.
         case history(HistoryRequest)
-        /// The conditions of this gateway. Send them about every ten seconds.
-        case conditions([Condition])
+        /// Send it at each ``RuleTiming/faultCheckInterval``, with the conditions of all other parts of this gateway.
+        /// `hasLeftCluster` is `true` once its devices were stopped on purpose.
+        case faultCheck([Condition], hasLeftCluster: Bool = false)
         /// The texts of the keys that rules name, by `BUCKET/KEY`.
         case setpoints([String: String])
         case relay(String, RelayReport)

@@ -423,12 +423,12 @@ extension RuleEngine {
             + messages(.currentValues, of: dated.map { ($0, []) }, now: now)
             + messages(.keptValues, of: kept.map { ($0, []) }, now: now)
         exchange.recordSent(bytes: table.reduce(state.count) { $0 + $1.count }, now: now)
-        isTooLarge = state.count > RuleMessage.stateLimit
+        isStateTooLarge = state.count > RuleMessage.stateLimit
         var directives: [Directive] = []
         for peer in due {
             if peer.needsValues { directives += table.map { .send($0, to: peer.name) } }
             let header = RuleMessage.header(.state, run: run, now: now) + [peer.wantsAnswer ? 1 : 0]
-            if !isTooLarge { directives.append(.send(header + state, to: peer.name)) }
+            if !isStateTooLarge { directives.append(.send(header + state, to: peer.name)) }
         }
         return directives
     }

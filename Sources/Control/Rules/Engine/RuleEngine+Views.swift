@@ -66,24 +66,6 @@ extension RuleEngine {
     /// The series of which rules have got readings, also from gateways whose logs this one has no copy of.
     package var heardSeries: Set<Series> { Set(alarms.heardSeries + values.all.compactMap(\.newest?.series)) }
 
-    /// The problems of the rules, as the status shows them.
-    package var conditions: [Condition] {
-        var problems = relays.problems + alarms.problems + derivation.problems + clockProblems + outbox.problems
-        for open in FaultRecorder.unrepaired(in: ledger.index, of: name) + alarmsWithoutNumbers
-        where !problems.contains(where: open.isSameCondition) {
-            problems.append(open)
-        }
-        problems += silences.map { RuleProblem($0.pattern, .silenced(until: $0.until)) }
-        if isTooLarge { problems.append(RuleProblem("state", .stateTooLarge)) }
-        if faults.recorder.isOverLimit { problems.append(RuleProblem("faults", .tooManyFaults)) }
-        if alarms.isOverLimit { problems.append(RuleProblem("", .tooManyAlarms)) }
-        return problems.map { $0.condition(rules) }
-    }
-
-    package func diagnosis(at stamp: Stamp) -> Diagnosis {
-        diagnosis(rules, isolationDetector.isolation(at: stamp.sinceBoot), ledger.index)
-    }
-
     // MARK: Alarms
 
     package var hasAlarmRules: Bool { !rules.alarms.isEmpty }
@@ -104,9 +86,7 @@ extension RuleEngine {
         ledger.index.events.suffix(AlarmHandling.historyLimit).map { ($0.entry.time, $0.entry.author, $0.content) }
     }
 
-    package var silences: [(pattern: String, until: UnixTime)] {
-        ledger.index.silences.map { ($0.content.pattern, $0.entry.time.earlier(by: .zero - $0.content.length)) }
-    }
+    package var silences: [(pattern: String, until: UnixTime)] { ledger.index.silenceEnds }
 
     // MARK: Notifications
 
@@ -148,7 +128,7 @@ extension RuleEngine {
     package func hasTrouble(for notifier: DutyID) -> Bool {
         let index = ledger.index
         return index.alarms.contains { Outbox.isNotified(notifier, of: $0.content, index, rules) }
-            || index.toldFaults.contains { $0.content.notifier == notifier }
+            || !index.faults(notifiedTo: notifier).isEmpty
     }
 
     /// `true` if another gateway of the site that is present has a fault. A relay that people were told does not answer
@@ -156,7 +136,7 @@ extension RuleEngine {
     package var hasFaultOfPeer: Bool {
         guard rules.isSite else { return false }
         return ledger.index.faults.contains { relays.presentPeers.contains($0.entry.author) }
-            || ledger.index.toldFaults.contains { $0.content.fault.failure?.kind == .unanswered }
+            || ledger.index.notifiedFaults.contains { $0.content.fault.failure?.kind == .unanswered }
     }
 
     // MARK: Relays

@@ -28,22 +28,23 @@ package struct RuleEngine: Sendable {
     var alarms: AlarmMachine
     var derivation: DerivationMachine
     var relays = RelayMachine()
+    var faultRecorder = FaultRecorder()
     var faults = FaultMachine()
     var outbox = Outbox()
     var exchange = StateExchange()
     var clock = SiteClock()
     var clockProblems: [RuleProblem] = []
-    /// Finding these reads all values, so it happens only with ``Event/conditions(_:)``.
-    private(set) var alarmsWithoutNumbers: [RuleProblem] = []
+    /// The alarms that get only words. Finding them reads all values, so only a fault check does that.
+    var alarmsWithoutNumbers: [RuleProblem] = []
     /// `true` while the state does not fit a message to a peer.
-    var isTooLarge = false
+    var isStateTooLarge = false
     /// When each series that is only watched for silence was last sent to peers.
     var thinnedAt: [SiteSeries: Duration] = [:]
     /// `true` if a relay may need another state because of a value of this step.
     var hasNewValues = false
     private var setpoints: [String: String] = [:]
     private var lastNotifications: LastNotifications = LastNotifications()
-    private var historyReader: HistoryReader = HistoryReader()
+    var historyReader: HistoryReader = HistoryReader()
     private(set) var startedAt: Duration?
     private var ticks = TickSchedule()
     private(set) var isolationDetector: IsolationDetector = IsolationDetector()
@@ -157,8 +158,8 @@ package struct RuleEngine: Sendable {
         case .inputs(let inputs): receive(inputs, &step)
         case .ring(let ring): read(ring, &step)
         case .history(let request): historyReader.receive(request, &alarms, &values, &step)
-        case .conditions(let conditions):
-            recordFaults(among: conditions, &step)
+        case .faultCheck(let conditions, let hasLeftCluster):
+            checkFaults(beside: conditions, hasLeftCluster: hasLeftCluster, &step)
             takeTimers(step)
         case .setpoints(let texts): setSetpoints(texts, &step)
         case .relay(let device, let report): relays.receive(report, of: device, &step)
@@ -223,27 +224,6 @@ package struct RuleEngine: Sendable {
         alarms.setLimits(step)
     }
 
-    func diagnosis(_ rules: RuleSet, _ isolation: Isolation, _ index: LedgerIndex) -> Diagnosis {
-        Diagnosis(
-            gateway: name, rules: rules, values: values, relays: relays.all, isolation: isolation,
-            knownFailures: index.faults.compactMap(\.content.failure),
-            startedAt: startedAt ?? isolation.now, now: isolation.now)
-    }
-
-    private mutating func recordFaults(among conditions: [Condition], _ step: inout Step) {
-        // What the shell has got from the ledger is no new evidence.
-        let echoes = FaultRecorder.unrepaired(in: step.index, of: name).map { $0.condition(step.rules) }
-        let observed = conditions.filter { condition in !echoes.contains { $0.text == condition.text } }
-        let diagnosis = diagnosis(step.rules, step.isolation, step.index)
-        let armed = alarms.armedRules(step)
-        alarmsWithoutNumbers = diagnosis.alarmsWithoutNumbers(among: armed)
-        faults.recorder.record(
-            observed + diagnosis.blindAlarms(among: armed).map { $0.condition(rules) }, diagnosis, &step)
-        alarms.pauseHolds(where: faults.recorder.unreachableSeries(step), now: step.now)
-        values.noteUnheard(at: step.now, where: faults.recorder.unheardSeries(step))
-        historyReader.quietSeries = diagnosis.quietSeries(among: armed)
-    }
-
     /// Takes the timers of the alarms for the next save, if they have changed enough.
     private mutating func takeTimers(_ step: Step) {
         let running: SavedTimers = alarms.timers(isFinal: false, step.index, step.isolation, at: step.stamp)
@@ -272,7 +252,7 @@ package struct RuleEngine: Sendable {
         guard step.isInformed else { return }
         AlarmHandling.tick(&step)
         let diagnosis = diagnosis(step.rules, step.isolation, step.index)
-        faults.tick(diagnosis, &step)
+        faults.tick(faultRecorder, diagnosis, &step)
         outbox.review(&step)
         LastNotifications.correct(&step)
     }

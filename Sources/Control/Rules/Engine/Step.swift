@@ -65,7 +65,7 @@ struct Step {
         since start: Duration, for maximumAge: Duration, unless kind: ConditionKind, _ subject: String
     ) -> Bool {
         now - start <= maximumAge
-            && !index.faults.contains { $0.content.code == kind.code && $0.content.subject == subject }
+            && !index.faults.contains { $0.content.kind == kind && $0.content.subject == subject }
     }
 
     /// Adds a line to the history of alarms.
@@ -130,7 +130,7 @@ struct Step {
         guard !isPresent(gateway) else { return false }
         return !duties.knownPeers.contains(gateway)
             || index.faults.contains { entry, fault in
-                entry.author == name && fault.code == ConditionKind.peerMissing.code && fault.subject == gateway
+                entry.author == name && fault.kind == .peerMissing && fault.subject == gateway
             }
     }
 

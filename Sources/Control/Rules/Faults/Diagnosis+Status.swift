@@ -1,54 +1,65 @@
 package import Model
 
 extension Diagnosis {
-    /// Gives the conditions their causes, as notifications would. Within each severity, causes come first.
+    /// The conditions of the status that have one cause.
+    private struct Group {
+        /// Usually there is one. The sensors that one alarm lacks may have failed in several incidents.
+        var incidents: [Incident]
+        /// The places of the conditions in the status, with that of the cause first.
+        var places: [Int]
+
+        var cause: Fault { incidents[0].cause.fault }
+
+        /// The sentence about the cause. A stuck relay keeps its own, which has the wanted state and its answer.
+        var sentence: String {
+            let isStuckRelay: Bool = cause.kind == .relayNotFollowing && cause.failure?.isAbsence != true
+            return isStuckRelay && incidents.count == 1 ? cause.sentence : FaultText.joined(incidents.map(\.headline))
+        }
+    }
+
+    /// Gives the conditions of a status their causes, as notifications would. Within each severity, causes come first.
     package func explained(_ conditions: [Condition], wall: UnixTime) -> [Condition] {
         guard !conditions.isEmpty else { return [] }
-        let faults = conditions.map { Fault(code: $0.code, subject: $0.subject, gateway: $0.peer, text: $0.text) }
-        let symptoms = zip(conditions, faults).flatMap { condition, fault in
-            let age = Duration.milliseconds(wall.rawValue &- (condition.since ?? wall).rawValue)
-            return traced(fault).map { Symptom(fault: $0, lasted: $0.failure?.initialDuration ?? age) }
+        let groups: [Group] = groups(among: conditions, wall: wall)
+        var explained: [Condition] = conditions
+        for group in groups.reversed() {
+            let sentence: String = group.sentence
+            for place in group.places { explained[place].cause = sentence }
+            if let remedy: String = group.cause.failure?.remedy { explained[group.places[0]].remedy = remedy }
         }
-        var groups: [(incidents: [Incident], places: [Int])] = []
-        for incident in Incident.all(among: symptoms, rules) {
-            let places = incident.symptoms.map(\.fault).flatMap { fault in
-                faults.indices.filter { faults[$0].hasSameCondition(as: fault) && faults[$0].text == fault.text }
-            }
-            // One alarm may lack several sensors.
-            if let index = groups.firstIndex(where: { $0.places.contains(where: places.contains) }) {
-                groups[index].incidents.append(incident)
-                groups[index].places += places
-            } else if places.count > 1 || incident.cause.fault.failure != nil {
-                groups.append(([incident], places))
-            }
-        }
-        var explained = conditions
-        for (incidents, places) in groups.reversed() {
-            let lead = incidents[0]
-            let isOwnText =
-                incidents.count == 1 && lead.cause.fault.isOfKind(.relayNotFollowing)
-                && lead.cause.fault.failure?.isAbsence != true
-            let cause = isOwnText ? lead.cause.fault.text : FaultText.joined(incidents.map(\.headline))
-            for place in places { explained[place].cause = cause }
-            if let remedy = lead.cause.fault.failure?.remedy { explained[places[0]].remedy = remedy }
-        }
-        let order = (groups.flatMap(\.places) + conditions.indices).distinct(by: \.self)
+        let order: [Int] = (groups.flatMap(\.places) + conditions.indices).distinct
         return order.map { explained[$0] }.sorted { $0.severity > $1.severity }
     }
 
-    /// A fault for each failure behind the condition, or else the condition itself.
-    func traced(_ condition: Fault) -> [Fault] {
-        let faults = failures(behind: condition).map { failure in
-            var fault = condition
-            fault.failure = failure
-            return fault
+    /// Returns the groups that say more than a condition alone: those with several conditions, or with equipment.
+    private func groups(among conditions: [Condition], wall: UnixTime) -> [Group] {
+        let faults: [Fault] = conditions.map {
+            Fault(kind: ConditionKind(code: $0.code), subject: $0.subject, gateway: $0.peer, sentence: $0.text)
         }
-        return faults.isEmpty ? [condition] : faults
+        let symptoms: [Symptom] = zip(conditions, faults).flatMap { condition, fault in
+            let age: Duration = .milliseconds(wall.rawValue &- (condition.since ?? wall).rawValue)
+            return traced(fault).map { Symptom(fault: $0, lasted: $0.failure?.initialDuration ?? age) }
+        }
+        var groups: [Group] = []
+        for incident in Incident.all(among: symptoms, rules) {
+            let places: [Int] = incident.symptoms.flatMap { symptom in
+                var untraced: Fault = symptom.fault
+                untraced.failure = nil
+                return faults.indices.filter { faults[$0] == untraced }
+            }
+            if let index: Int = groups.firstIndex(where: { $0.places.contains(where: places.contains) }) {
+                groups[index].incidents.append(incident)
+                groups[index].places += places
+            } else if places.count > 1 || incident.cause.fault.failure != nil {
+                groups.append(Group(incidents: [incident], places: places))
+            }
+        }
+        return groups
     }
 }
 
 extension EquipmentFailure {
-    /// `nil` if that of its condition fits.
+    /// What the owner should do; `nil` if the remedy of the condition fits.
     fileprivate var remedy: String? {
         switch kind {
         case _ where isInOutage: "check the access point, the cables and the power of these devices"

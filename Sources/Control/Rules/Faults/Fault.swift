@@ -1,97 +1,98 @@
+import Duties
 import Model
 
-/// A condition that people are told of. One that several devices cause is a fault for each of them.
+/// A condition that people are notified of. A condition that several devices cause is a fault for each of them.
+///
+/// A fault is identified by its ``id``, and never by its sentence.
 struct Fault: Hashable, Sendable {
     struct ID: Hashable, Sendable {
-        let code: String
+        let kind: ConditionKind
         let subject: String
         let gateway: String?
-        let equipment: String?
-        let kind: EquipmentFailure.Kind?
+        /// The name of the failed sensor or relay.
+        var equipment: String?
+        var failureKind: EquipmentFailure.Kind?
     }
 
-    let code: String
+    let kind: ConditionKind
+    /// The name of the alarm, control, relay, broker, upload or gateway that has the condition.
     let subject: String
-    /// The gateway that has it; `nil` if all mean the same, as with a dead peer.
+    /// The gateway that has the fault; `nil` if all gateways mean the same by it, as with a dead peer.
     let gateway: String?
-    /// Once it is told, this is the headline of its ``Incident``.
-    var text: String
-    /// `nil` unless it was traced to a piece of equipment.
+    /// What people read of the fault. Once it is announced, that is the headline of its ``Incident``. In the
+    /// notification of its end, it is a sentence in the past tense.
+    var sentence: String
+    /// The equipment that is to blame; `nil` if there is none.
     var failure: EquipmentFailure?
 
     var id: ID {
-        ID(code: code, subject: subject, gateway: gateway, equipment: failure?.name, kind: failure?.announcedKind)
+        ID(
+            kind: kind, subject: subject, gateway: gateway, equipment: failure?.name,
+            failureKind: failure?.announcedKind)
     }
 
-    /// Identifies its condition, which all of its devices have in common.
-    var conditionID: ID { ID(code: code, subject: subject, gateway: gateway, equipment: nil, kind: nil) }
+    /// Identifies its condition, which the faults of several devices may have in common.
+    var conditionID: ID { ID(kind: kind, subject: subject, gateway: gateway) }
 
     func isSame(as other: Fault) -> Bool { id == other.id }
 
-    func hasSameCondition(as other: Fault) -> Bool {
-        code == other.code && subject == other.subject && gateway == other.gateway
-    }
+    func hasSameCondition(as other: Fault) -> Bool { conditionID == other.conditionID }
 
-    func isOfKind(_ kinds: ConditionKind...) -> Bool { kinds.contains { $0.code == code } }
+    func isOfKind(_ kinds: ConditionKind...) -> Bool { kinds.contains(kind) }
 
     /// `true` for the fault of ``cutOff(_:for:)``.
     var isCutOff: Bool { failure?.kind == .cutOff }
 
+    /// `true` if a lost connection to the internet would explain it.
     var isOfUplink: Bool { isOfKind(.sinkUnavailable, .backlogGrowing, .notifierFailing) }
 
-    /// `true` if a board without its network would have it too.
+    /// `false` for the news of a single event, whose end needs no second message.
+    var hasEnd: Bool { kind != .probeReplaced }
+
+    /// `true` if a board without its network would have this fault too.
     var mayComeFromIsolation: Bool {
         if let failure { return failure.isAbsence && failure.board == nil }
         // Without readings, a control of a shared relay opposes an alarm that peers may have ended.
-        if isOfKind(.relayConflict) { return gateway == nil }
+        if kind == .relayConflict { return gateway == nil }
         return isOfUplink
             || isOfKind(.peerMissing, .brokerUnavailable, .siteAddressUnheld, .siteAddressUnguarded, .deviceUnreadable)
     }
 
-    /// That of a gateway that has lost its peers and its devices together. Its peers report the same condition.
+    /// Returns the relay that the fault concerns, if several gateways can switch that; otherwise `nil`.
+    static func sharedRelay(kind: ConditionKind, subject: String, _ rules: RuleSet) -> Relay? {
+        guard kind.faultScope == .relay else { return nil }
+        let isOfControl: Bool = kind == .controlUnable || kind == .controlOverrun
+        let device: String? = isOfControl ? rules.controls.first { $0.name == subject }?.devices.first : subject
+        return rules.relays.first { $0.device == device && $0.isShared }
+    }
+
+    /// Makes the fault of a gateway that has lost its peers and its devices together. It has the kind under which its
+    /// peers report the same event.
     static func cutOff(_ gateway: String, for time: Duration) -> Fault {
         Fault(
-            code: ConditionKind.peerMissing.code, subject: gateway, gateway: nil,
-            text: "gateway \(gateway) reaches no other gateway and no device",
+            kind: .peerMissing, subject: gateway, gateway: nil, sentence: FaultText.cutOff(gateway, isPast: false),
             failure: EquipmentFailure(kind: .cutOff, name: gateway, initialDuration: time))
     }
 }
 
-/// What is wrong with a sensor, a relay or the connection of a board.
-struct EquipmentFailure: Hashable, Sendable {
-    /// Raw values are part of the format.
-    enum Kind: String, Sendable {
-        case silent
-        /// The sensor sends, but no usable value.
-        case valueless
-        case erratic
-        case unanswered, stuckOff, stuckOn
-        case cutOff
+extension Fault {
+    /// Makes the fault for something that this gateway has found; `nil` if people are not notified of that.
+    ///
+    /// - Parameter text: The sentence that the status has.
+    init?(_ kind: ConditionKind, subject: String, text: @autoclosure () -> String, _ step: Step) {
+        guard let scope: ConditionKind.FaultScope = kind.faultScope else { return nil }
+        // Controls and alarms report their sensors themselves. Only a total would miss its energy unnoticed.
+        if kind == .deviceUnreadable, step.rules.energyInputs(of: subject).isEmpty { return nil }
+        let isOfSharedRelay: Bool = Self.sharedRelay(kind: kind, subject: subject, step.rules) != nil
+        let hasOtherGateways: Bool = step.rules.siteName != nil || !step.duties.knownPeers.isEmpty
+        let finder: String? = hasOtherGateways && !isOfSharedRelay ? step.name : nil
+        self.init(
+            kind: kind, subject: subject, gateway: isOfSharedRelay || scope == .site ? nil : step.name,
+            sentence: FaultText.sentence(of: kind, subject: subject, text: text(), foundOn: finder))
     }
-
-    let kind: Kind
-    /// `DEVICE/METRIC` of a sensor, or the name of a relay or gateway.
-    let name: String
-    /// The gateway whose hardware it is; `nil` for equipment of the site.
-    var board: String?
-    /// How long it had lasted when it was found, or when its entry was added.
-    var initialDuration: Duration
-    /// After an outage, a sound sensor has reported within this time. It is the `max_age` of the rule.
-    var reportTime = Duration.zero
-    /// `true` if it was told as one of several devices that have vanished together.
-    var isInOutage = false
-    /// `true` if only the sensor's ``Rhythm`` suggests the failure.
-    var isEstimate: Bool = false
-
-    /// Each of these kinds gets a message of its own. A loose contact is one failure, whichever way it shows.
-    var announcedKind: Kind { kind == .erratic ? .valueless : kind }
-
-    var isOfSensor: Bool { [.silent, .valueless, .erratic].contains(kind) }
-    var isAbsence: Bool { kind == .silent || kind == .unanswered }
-    var device: String { isOfSensor ? String(name[..<(name.lastIndex(of: "/") ?? name.endIndex)]) : name }
 }
 
-extension Fault {
-    /// It is `false` for the news of a single event, which needs no second message.
-    var hasEnd: Bool { !isOfKind(.probeReplaced) }
+extension [Fault] {
+    /// The devices that are silent or do not answer, each once.
+    var absentDevices: [String] { compactMap(\.failure).filter(\.isAbsence).map(\.device).distinct }
 }

@@ -1,38 +1,128 @@
 import Duties
 import Model
 
-/// Keeps the faults of this gateway in the ledger.
+/// Keeps the faults of this gateway in the ledger, where the holders of the notifiers find them.
 ///
 /// | a fault | is removed |
 /// |---|---|
 /// | of a sensor or relay | when that has worked again, or no rule needs it any more |
-/// | any other | when two looks at the conditions have not found it |
-/// | that isolation can cause | also when a board that has heard nothing finds its peers again |
+/// | any other | when two fault checks have not found it |
+/// | that isolation can cause | also by ``ProvisionalEntries`` |
 struct FaultRecorder: Sendable {
-    /// A further device of a condition gets an entry only while the ledger has fewer than this.
+    /// A further device of a condition gets an entry only while this gateway has fewer entries than this.
     static let faultLimit: Int = 256
     /// The first entry of a condition has a higher limit, so that the sensors of one rule cannot hide another rule.
-    private static let conditionLimit: Int = 1024
+    private static let conditionLimit: Int = 4 * faultLimit
 
-    /// `true` if the last look has found more faults than fit into the ledger.
+    /// `true` if the last check has found more faults than fit into the ledger.
     private(set) var isOverLimit: Bool = false
-    private var lookedAt = Duration.zero
-    /// When each of this gateway's faults was last among its conditions.
-    private var lastSeen: [RuleLedger.EntryID: Duration] = [:]
+    private var lastCheckAt: Duration = .zero
+    /// For each entry of this gateway, the last check at which its fault lasted.
+    private var lastSeenAt: [RuleLedger.EntryID: Duration] = [:]
 
-    /// Returns a test for the series whose broker is lost, or from which this board is cut off.
+    /// Returns `false` for a fault of this gateway that the last check has not found.
+    func isConfirmed(_ entry: RuleLedger.Entry, _ step: Step) -> Bool {
+        entry.author != step.name || lastSeenAt[entry.id] == lastCheckAt
+    }
+
+    /// Makes the ledger agree with the faults that a check has found.
+    mutating func record(_ found: [Fault], _ diagnosis: Diagnosis, _ step: inout Step) {
+        assert(found.distinct(by: \.id).count == found.count, "a check has found one fault twice")
+        lastCheckAt = step.now
+        // A control that has waited for its sensor may now lack the time. Its entry is then made anew.
+        let outdated = step.ownFaults.filter { _, old in
+            guard old.kind == .controlUnable, old.failure == nil else { return false }
+            return found.contains { $0.isSame(as: old) && $0 != old }
+        }
+        step.remove(outdated.map(\.entry))
+        step.ledger.commit()
+        let recorded: [LedgerIndex.Item<Fault>] = step.ownFaults
+        removeEnded(among: recorded, found: found, diagnosis, &step)
+        addNew(among: found, recorded: recorded.map(\.content), &step)
+    }
+
+    private mutating func removeEnded(
+        among recorded: [LedgerIndex.Item<Fault>], found: [Fault], _ diagnosis: Diagnosis, _ step: inout Step
+    ) {
+        let foundIDs: Set<Fault.ID> = Set(found.map(\.id))
+        let notifiedIDs: Set<Fault.ID> = Set(step.index.notifiedFaults.map(\.content.fault.id))
+
+        func lasts(_ fault: Fault) -> Bool {
+            if foundIDs.contains(fault.id) { return true }
+            let isNotified: Bool = notifiedIDs.contains(fault.id)
+            guard let failure: EquipmentFailure = fault.failure else {
+                // A condition that was notified without equipment has not ended because a sensor has failed as well.
+                return isNotified && found.contains(where: fault.hasSameCondition)
+            }
+            // A slow sensor may send its next value long after a short loss of its connection.
+            let wasBrief: Bool = !isNotified && diagnosis.isBackOnline(failure)
+            return !wasBrief && diagnosis.isWatched(fault)
+        }
+
+        let earlier: [RuleLedger.EntryID: Duration] = exchange(&lastSeenAt, with: [:])
+        for (entry, fault) in recorded {
+            // An entry from before the start counts as just missed, so that it gets two checks too.
+            let justMissed: Duration = step.now - .milliseconds(1)
+            let seenAt: Duration = lasts(fault) ? step.now : earlier[entry.id, default: justMissed]
+            if step.now - seenAt >= RuleTiming.faultEndTime {
+                step.remove([entry])
+            } else {
+                lastSeenAt[entry.id] = seenAt
+            }
+        }
+    }
+
+    private mutating func addNew(among found: [Fault], recorded: [Fault], _ step: inout Step) {
+        let recordedIDs: Set<Fault.ID> = Set(recorded.map(\.id))
+        var conditions: Set<Fault.ID> = Set(recorded.map(\.conditionID))
+        isOverLimit = false
+        for fault in found where !recordedIDs.contains(fault.id) {
+            let isFirstOfCondition: Bool = conditions.insert(fault.conditionID).inserted
+            if lastSeenAt.count < (isFirstOfCondition ? Self.conditionLimit : Self.faultLimit) {
+                lastSeenAt[step.add(.fault(fault))] = step.now
+            } else {
+                isOverLimit = true
+            }
+        }
+    }
+
+    /// Removes the faults of this gateway whose equipment has worked again.
+    static func removeRepaired(_ diagnosis: Diagnosis, _ step: inout Step) {
+        for (entry, fault) in step.ownFaults {
+            let age: Duration = step.ledger.watchedAge(of: entry.id, now: step.now)
+            if let failure = fault.failure, diagnosis.isRepaired(failure, age: age) { step.remove([entry]) }
+        }
+        step.ledger.commit()
+    }
+
+    // MARK: Consequences of the recorded faults
+
+    /// Returns the relays and alarms that wait for a repair, for the status. Their rules may have no complaint at
+    /// present.
+    static func unrepaired(in index: LedgerIndex, of gateway: String) -> [RuleProblem] {
+        index.faults.compactMap { entry, fault in
+            guard entry.author == gateway, let failure: EquipmentFailure = fault.failure else { return nil }
+            switch fault.kind {
+            case .relayNotFollowing: return RuleProblem(failure.name, .relayUnrepaired(failure))
+            case .alarmUnable: return RuleProblem(fault.subject, .alarmLacksSensor(failure))
+            default: return nil
+            }
+        }
+    }
+
+    /// Returns a test for the series whose broker all present gateways have lost, or from which this board is cut off.
     func unreachableSeries(_ step: Step) -> (SiteSeries) -> Bool {
-        let outages: [LedgerIndex.Item<Fault>] = step.index.faults.filter { $0.content.isOfKind(.brokerUnavailable) }
+        let outages: [LedgerIndex.Item<Fault>] = step.index.faults.filter { $0.content.kind == .brokerUnavailable }
         let lostBrokers: [RuleSet.Route] = outages.filter { entry, fault in
-            entry.author == step.name && isConfirmed(entry, step)
-                && step.duties.presentPeers.allSatisfy { peer in
-                    outages.contains { $0.entry.author == peer && $0.content.subject == fault.subject }
-                }
+            guard entry.author == step.name, isConfirmed(entry, step) else { return false }
+            return step.duties.presentPeers.allSatisfy { peer in
+                outages.contains { $0.entry.author == peer && $0.content.subject == fault.subject }
+            }
         }.map { .broker($0.content.subject) }
         return { [isCutOff = step.isolation.isCutOff, route = step.rules.route, gateway = step.name] source in
             guard source.series.device != .derived, [nil, gateway].contains(source.board) else { return false }
-            return isCutOff && source.board == nil
-                || lostBrokers.contains { $0 == route(source.series.device.rawValue) }
+            if isCutOff, source.board == nil { return true }
+            return lostBrokers.contains { $0 == route(source.series.device.rawValue) }
         }
     }
 
@@ -40,117 +130,11 @@ struct FaultRecorder: Sendable {
     /// these are the ones of a dead gateway or bridge.
     func unheardSeries(_ step: Step) -> (SiteSeries) -> Bool {
         let isUnreachable: (SiteSeries) -> Bool = unreachableSeries(step)
-        let bridges: [String] = step.index.faults.map(\.content).filter { $0.isOfKind(.bridgeOffline) }.map(\.subject)
+        let bridges: [String] = step.index.faults.map(\.content).filter { $0.kind == .bridgeOffline }.map(\.subject)
         let peers: [String] = step.duties.presentPeers
         return { [bridge = step.rules.bridge, gateway = step.name] source in
             if let board: String = source.board, board != gateway { return !peers.contains(board) }
             return isUnreachable(source) || bridges.contains { $0 == bridge(source.series.device.rawValue) }
         }
-    }
-
-    /// `false` for a fault of this gateway that the last look has not found.
-    func isConfirmed(_ entry: RuleLedger.Entry, _ step: Step) -> Bool {
-        entry.author != step.name || lastSeen[entry.id] == lookedAt
-    }
-
-    /// The relay that a fault concerns, if that is shared.
-    static func sharedRelay(code: String, subject: String, _ rules: RuleSet) -> Relay? {
-        guard ConditionKind.faultScopes[code] == .relay else { return nil }
-        let isOfControl = [ConditionKind.controlUnable, .controlOverrun].contains { $0.code == code }
-        let device = isOfControl ? rules.controls.first { $0.name == subject }?.devices.first : subject
-        return rules.relays.first { $0.device == device && $0.isShared }
-    }
-
-    /// An unreadable device is one only if a total misses its energy. Controls and alarms report their sensors
-    /// themselves.
-    private static func isFault(_ condition: Condition, _ rules: RuleSet) -> Bool {
-        guard condition.peer == nil, ConditionKind.faultScopes[condition.code] != nil else { return false }
-        guard condition.code == ConditionKind.deviceUnreadable.code else { return true }
-        return !rules.energyInputs(of: condition.subject).isEmpty
-    }
-
-    private static func fault(of condition: Condition, _ step: Step) -> Fault {
-        let isOfRelay = sharedRelay(code: condition.code, subject: condition.subject, step.rules) != nil
-        let isCommon = isOfRelay || ConditionKind.faultScopes[condition.code] == .site
-        var text = condition.text
-        if condition.code == ConditionKind.peerMissing.code {
-            text = "gateway \(condition.subject) does not answer"
-        } else if !isOfRelay, step.rules.siteName != nil || !step.duties.knownPeers.isEmpty {
-            text = "on \(step.name), " + text
-        }
-        return Fault(
-            code: condition.code, subject: condition.subject, gateway: isCommon ? nil : step.name,
-            text: String(text.unicodeScalars.prefix(300)))
-    }
-
-    /// Returns the relays and alarms that wait for a repair. Their rules may have no complaint at present.
-    static func unrepaired(in index: LedgerIndex, of gateway: String) -> [RuleProblem] {
-        index.faults.compactMap { entry, fault in
-            guard entry.author == gateway, let failure = fault.failure else { return nil }
-            if fault.isOfKind(.relayNotFollowing) { return RuleProblem(failure.name, .relayUnrepaired(failure)) }
-            return fault.isOfKind(.alarmUnable) ? RuleProblem(fault.subject, .alarmLacksSensor(failure)) : nil
-        }
-    }
-
-    mutating func record(_ conditions: [Condition], _ diagnosis: Diagnosis, _ step: inout Step) {
-        removeRepaired(diagnosis, &step)
-        var faults: [Fault] = conditions.filter { Self.isFault($0, step.rules) }
-            .flatMap { diagnosis.traced(Self.fault(of: $0, step)) }.distinct(by: \.id)
-        lookedAt = step.now
-        step.updateIsolationVerdict { [step] in Self.hasLostNetwork(faults, withPeersAt: $0, step) }
-        if let since = step.isolation.cutOffSince { faults.append(.cutOff(step.name, for: step.now - since)) }
-        // A control that has waited for its sensor may now lack the time.
-        let outdated = step.ownFaults.filter { _, old in
-            old.isOfKind(.controlUnable) && old.failure == nil
-                && faults.contains { $0.isSame(as: old) && $0.text != old.text }
-        }
-        step.remove(outdated.map(\.entry))
-        step.ledger.commit()
-        let own = step.ownFaults
-        let present = Set(faults.map(\.id))
-        let told: Set<Fault.ID> = Set(step.index.toldFaults.map(\.content.fault.id))
-        var seen: [RuleLedger.EntryID: Duration] = [:]
-        for (entry, fault) in own {
-            // A condition that was told as such has not ended because a sensor has failed as well.
-            let isCovered: Bool =
-                fault.failure == nil && told.contains(fault.id) && faults.contains(where: fault.hasSameCondition)
-            // A slow sensor may send its next value long after a short loss of its connection.
-            let wasBrief: Bool = !told.contains(fault.id) && fault.failure.map(diagnosis.isBackOnline) == true
-            let lasts = present.contains(fault.id) || isCovered || !wasBrief && diagnosis.isWatched(fault)
-            // An entry from before the start gets two looks too.
-            let time = lasts ? step.now : lastSeen[entry.id] ?? step.now - .milliseconds(1)
-            if step.now - time >= RuleTiming.faultEndTime { step.remove([entry]) } else { seen[entry.id] = time }
-        }
-        let entered = Set(own.map(\.content.id))
-        var enteredConditions: Set<Fault.ID> = Set(own.map(\.content.conditionID))
-        isOverLimit = false
-        for fault in faults where !entered.contains(fault.id) {
-            let isFirst: Bool = enteredConditions.insert(fault.conditionID).inserted
-            if seen.count < (isFirst ? Self.conditionLimit : Self.faultLimit) {
-                seen[step.add(.fault(fault))] = step.now
-            } else {
-                isOverLimit = true
-            }
-        }
-        lastSeen = seen
-    }
-
-    /// Returns `true` if the virtual IP or a device of the site has vanished at about the same time as the peers.
-    private static func hasLostNetwork(_ faults: [Fault], withPeersAt since: Duration, _ step: Step) -> Bool {
-        let lacksAddress = step.ownFaults.contains { entry, fault in
-            fault.isOfKind(.siteAddressUnheld) && step.ledger.arrival(of: entry.id) ?? step.now > since
-        }
-        let lacksDevice = faults.compactMap(\.failure).contains {
-            $0.isAbsence && $0.board == nil && $0.initialDuration <= step.now - since + Symptom.spread
-        }
-        return lacksAddress || lacksDevice
-    }
-
-    func removeRepaired(_ diagnosis: Diagnosis, _ step: inout Step) {
-        for (entry, fault) in step.ownFaults {
-            let age = step.ledger.watchedAge(of: entry.id, now: step.now)
-            if let failure = fault.failure, diagnosis.isRepaired(failure, age: age) { step.remove([entry]) }
-        }
-        step.ledger.commit()
     }
 }

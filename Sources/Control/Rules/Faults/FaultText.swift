@@ -5,12 +5,32 @@ import Model
 struct FaultText {
     private static let listedNames = 3
     private static let listedHeadlines = 3
+    /// The sentence of a fault is cut after so many Unicode scalars, as it may quote an error of any length.
+    private static let longestSentence: Int = 300
 
     private let rules: RuleSet
 
     init(_ rules: RuleSet) { self.rules = rules }
 
-    /// - Parameter faults: The faults of one ``Incident``, with its cause first.
+    /// Returns the sentence with which a fault is recorded.
+    ///
+    /// - Parameters:
+    ///   - text: The sentence that the status has.
+    ///   - gateway: The gateway that has found the fault, if people need to know that.
+    static func sentence(of kind: ConditionKind, subject: String, text: String, foundOn gateway: String?) -> String {
+        let place: String = gateway.map { "on \($0), " } ?? ""
+        let whole: String = kind == .peerMissing ? "gateway \(subject) does not answer" : place + text
+        return String(whole.unicodeScalars.prefix(longestSentence))
+    }
+
+    /// Returns the sentence about a gateway that is cut off.
+    static func cutOff(_ gateway: String, isPast: Bool) -> String {
+        "gateway \(gateway) \(isPast ? "reached" : "reaches") no other gateway and no device"
+    }
+
+    /// Returns the headline of an ``Incident``.
+    ///
+    /// - Parameter faults: Its faults, with the cause first.
     func headline(of faults: [Fault]) -> String {
         let cause: Fault = faults[0]
         let devices: [String] = faults.absentDevices.filter { cause.failure != nil || $0 != cause.subject }
@@ -26,15 +46,16 @@ struct FaultText {
     }
 
     private func sentence(about cause: Fault) -> String {
-        // The text of a stuck relay has the wanted state, and its answer.
-        if let failure = cause.failure,
-            !cause.isOfKind(.relayNotFollowing) || cause.subject != failure.name || failure.isAbsence
-        {
-            return sentence(about: failure)
+        if let failure: EquipmentFailure = cause.failure {
+            // The own sentence of a stuck relay says more: the wanted state, and its answer.
+            let isStuckRelay: Bool =
+                cause.kind == .relayNotFollowing && cause.subject == failure.name && !failure.isAbsence
+            if !isStuckRelay { return sentence(about: failure) }
         }
-        return cause.text.replacing("relay \(cause.subject) ", with: "relay \(name(cause.subject)) ")
+        return cause.sentence.replacing("relay \(cause.subject) ", with: "relay \(name(cause.subject)) ")
     }
 
+    /// Returns a sentence such as `sensor air/t is silent`.
     func sentence(about failure: EquipmentFailure, isPast: Bool = false) -> String {
         let place = failure.board.map { " on \($0)" } ?? ""
         let sensor = "sensor " + title(of: failure) + place
@@ -46,21 +67,22 @@ struct FaultText {
         case .unanswered: return relay + " answer"
         case .stuckOff: return relay + " switch on"
         case .stuckOn: return relay + " switch off"
-        case .cutOff: return "gateway \(failure.name) \(isPast ? "reached" : "reaches") no other gateway and no device"
+        case .cutOff: return Self.cutOff(failure.name, isPast: isPast)
         }
     }
 
-    /// For a told fault that is over. What follows a semicolon is an outlook or a remedy, which no longer holds.
+    /// Returns the sentence for a notified fault that is over. It leaves out what follows a semicolon, as that is an
+    /// outlook or a remedy.
     func pastSentence(about cause: Fault) -> String {
         guard let failure = cause.failure else {
-            switch cause.code {
-            case ConditionKind.peerMissing.code: return "gateway \(cause.subject) did not answer"
-            case ConditionKind.brokerUnavailable.code: return "broker \(cause.subject) was out of reach"
-            case ConditionKind.bridgeOffline.code: return "zigbee2mqtt (device \(cause.subject)) was offline"
-            case ConditionKind.sinkUnavailable.code: return "nothing reached the upload \(cause.subject)"
-            case ConditionKind.notifierFailing.code: return "nothing reached the notifier \(cause.subject)"
-            case ConditionKind.deviceUnreadable.code: return "device \(name(cause.subject)) could not be read"
-            default: return String(cause.text.prefix { $0 != ";" })
+            switch cause.kind {
+            case .peerMissing: return "gateway \(cause.subject) did not answer"
+            case .brokerUnavailable: return "broker \(cause.subject) was out of reach"
+            case .bridgeOffline: return "zigbee2mqtt (device \(cause.subject)) was offline"
+            case .sinkUnavailable: return "nothing reached the upload \(cause.subject)"
+            case .notifierFailing: return "nothing reached the notifier \(cause.subject)"
+            case .deviceUnreadable: return "device \(name(cause.subject)) could not be read"
+            default: return String(cause.sentence.prefix { $0 != ";" })
             }
         }
         return sentence(about: failure, isPast: true)
@@ -71,7 +93,7 @@ struct FaultText {
         "\(devices.count) devices were out of reach (\(names(devices)))"
     }
 
-    /// For a told fault that has ended without a repair.
+    /// Returns the sentence for a notified fault that has ended without a repair.
     func removal(of fault: Fault) -> String {
         guard let failure = fault.failure, failure.kind != .cutOff else {
             return "gateway \(fault.subject) was removed from the cluster"
@@ -80,9 +102,11 @@ struct FaultText {
             + " is no longer in use"
     }
 
-    /// - Parameter faults: Each has its headline as its text.
+    /// Returns the text that announces faults, and what they stop.
+    ///
+    /// - Parameter faults: Each has the headline of its incident as its sentence.
     func beginning(of faults: [Fault]) -> String {
-        let stopped = faults.flatMap { stoppedRules(by: $0, among: faults) }.distinct
+        let stopped = faults.flatMap { StoppedRule.all(by: $0, among: faults, rules) }.map(name).distinct
         let blinding: [Fault] = faults.filter { $0.isOfKind(.alarmUnable) && $0.failure != nil }
         let alarms: [String] = blinding.map { "alarm " + $0.subject }.distinct
         let estimated: [String] = blinding.filter { $0.failure?.isEstimate == true }.map { "alarm " + $0.subject }
@@ -100,31 +124,23 @@ struct FaultText {
     /// - Parameter lasting: The sentences of the faults that last, joined; `nil` if there are none.
     static func remainder(_ lasting: String?) -> String { lasting.map { ". Still wrong: " + $0 } ?? "" }
 
-    /// - Parameter faults: Each has a ``pastSentence(about:)`` as its text.
+    /// Returns the text that announces the end of faults.
+    ///
+    /// - Parameter faults: Each has a ``pastSentence(about:)`` as its sentence.
     func end(of faults: [Fault]) -> String {
-        let cutOff = faults.filter { $0.failure?.kind == .cutOff }.map(\.subject).distinct
+        let cutOff = faults.filter(\.isCutOff).map(\.subject).distinct
         let isOfCutOff = { (fault: Fault) in fault.isOfKind(.peerMissing) && cutOff.contains(fault.subject) }
-        guard var first = faults.first(where: { $0.failure?.kind == .cutOff }) else {
+        guard var first = faults.first(where: \.isCutOff) else {
             return "fault ended: " + Self.headlines(of: faults)
         }
-        if cutOff.count > 1 { first.text = "the local network was down" }
+        if cutOff.count > 1 { first.sentence = "the local network was down" }
         return "fault ended: " + Self.headlines(of: [first] + faults.filter { !isOfCutOff($0) })
     }
 
-    /// Returns the controls and relays that cannot work because of the fault.
-    func stoppedRules(by fault: Fault, among all: [Fault]) -> [String] {
-        guard fault.failure != nil else { return [] }
-        switch fault.code {
-        case ConditionKind.controlUnable.code: return ["control " + fault.subject]
-        case ConditionKind.requirementUnknown.code, ConditionKind.relayUnproven.code:
-            return ["relay " + name(fault.subject)]
-        case ConditionKind.relayNotFollowing.code:
-            let failed = all.filter { $0.isOfKind(.relayNotFollowing) }.map(\.subject)
-            return rules.controls.filter {
-                $0.devices.contains(fault.subject) && $0.devices.allSatisfy(failed.contains)
-            }
-            .map { "control " + $0.name }
-        default: return []
+    private func name(of rule: StoppedRule) -> String {
+        switch rule {
+        case .control(let control): "control " + control
+        case .relay(let device): "relay " + name(device)
         }
     }
 
@@ -140,14 +156,15 @@ struct FaultText {
         return title.map { "\($0) (\(failure.name))" } ?? failure.name
     }
 
-    private static func headlines(of faults: [Fault]) -> String { joined(faults.map(\.text).distinct) }
+    private static func headlines(of faults: [Fault]) -> String { joined(faults.map(\.sentence).distinct) }
 
+    /// Joins the first few sentences, and counts the others.
     static func joined(_ all: [String]) -> String {
         let more = all.count > listedHeadlines ? "; and \(all.count - listedHeadlines) more" : ""
         return all.prefix(listedHeadlines).joined(separator: "; ") + more
     }
 
-    /// `a, b, c and 2 more`
+    /// Returns a list such as `a, b, c and 2 more`.
     ///
     /// - Parameter unnamed: The number of further items whose names are not known.
     static func list(_ names: [String], unnamed: Int = 0) -> String {

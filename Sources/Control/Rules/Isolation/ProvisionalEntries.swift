@@ -66,15 +66,15 @@ struct ProvisionalEntries: Sendable {
 
     private static func withdrawFaultNotifications(_ step: inout Step) {
         for (entry, unsent) in step.index.pending where unsent.notes.isProvisional && entry.author == step.name {
-            let told = step.index.toldFaults.filter { item in
-                item.entry.author == step.name && item.content.notifier == unsent.notifier
-                    && unsent.faults.contains { $0.text == item.content.fault.text }
+            let incidents: Set<IncidentID> = Set(unsent.faults.map(\.incident))
+            let notified = step.index.faults(notifiedTo: unsent.notifier).filter {
+                $0.entry.author == step.name && incidents.contains($0.content.incident)
             }
             let attempts = step.index.sent.filter { $0.content.isSameDelivery(as: unsent) }
-            step.remove([entry] + told.map(\.entry) + attempts.map(\.entry))
+            step.remove([entry] + notified.map(\.entry) + attempts.map(\.entry))
             if !unsent.isFallbackCopy {
                 let outage: Fault = .cutOff(step.name, for: step.age(of: entry) + (unsent.notes.lasted ?? .zero))
-                step.add(.toldFault(outage, notifier: unsent.notifier))
+                step.add(.notifiedFault(outage, notifier: unsent.notifier))
             }
             step.ledger.commit()
         }

@@ -67,7 +67,7 @@ extension RuleLedger.Content {
         case .fault(let fault):
             bytes.append(6)
             bytes.append(fault: fault)
-        case .toldFault(let fault, let notifier):
+        case .notifiedFault(let fault, let notifier):
             bytes.append(7)
             bytes.append(fault: fault)
             bytes.append(duty: notifier)
@@ -115,7 +115,7 @@ extension RuleLedger.Content {
             self = try .event(
                 AlarmEvent(state: reader.words(), alarm: reader.words(), series: reader.words(), text: reader.words()))
         case 6: self = try .fault(reader.fault())
-        case 7: self = try .toldFault(reader.fault(), notifier: reader.duty())
+        case 7: self = try .notifiedFault(reader.fault(), notifier: reader.duty())
         case 8: self = try .release(reader.demand())
         case 9: self = try .override(reader.demand(), length: reader.duration())
         case 10: self = try .confirmed(reader.entryID())
@@ -164,37 +164,6 @@ extension RelayRecord {
     }
 }
 
-// Earlier versions compare the gateway of a fault, and never show it. So a failure has further lines there: its kind,
-// name and board, its two times in milliseconds, and the sum of 1 for an outage and 2 for an estimate.
-extension Fault {
-    fileprivate var place: String? {
-        guard let failure else { return gateway }
-        let times = [failure.initialDuration, failure.reportTime].map { String(max(0, $0.nanoseconds / 1_000_000)) }
-        let names = [gateway ?? "", failure.kind.rawValue, failure.name, failure.board ?? ""]
-        var flags: Int = 0
-        if failure.isInOutage { flags |= 1 }
-        if failure.isEstimate { flags |= 2 }
-        return (names + times + [String(flags)]).joined(separator: "\n")
-    }
-
-    fileprivate init(code: String, subject: String, place: String?, text: String) {
-        let lines = (place ?? "").split(separator: "\n", omittingEmptySubsequences: false).map(String.init)
-        let times = lines.dropFirst(4).prefix(2).compactMap { UInt64($0) }.map {
-            Duration.milliseconds(min($0, 1 << 40))
-        }
-        guard lines.count == 7, times.count == 2, let kind = EquipmentFailure.Kind(rawValue: lines[1]) else {
-            self.init(code: code, subject: subject, gateway: place, text: text)
-            return
-        }
-        let flags: Int = Int(lines[6]) ?? 0
-        let failure = EquipmentFailure(
-            kind: kind, name: lines[2], board: lines[3].isEmpty ? nil : lines[3], initialDuration: times[0],
-            reportTime: times[1], isInOutage: flags & 1 != 0, isEstimate: flags & 2 != 0)
-        self.init(
-            code: code, subject: subject, gateway: lines[0].isEmpty ? nil : lines[0], text: text, failure: failure)
-    }
-}
-
 extension [UInt8] {
     mutating func append(id: RuleLedger.EntryID) {
         append(varint: id.clock)
@@ -228,10 +197,10 @@ extension [UInt8] {
     }
 
     fileprivate mutating func append(fault: Fault) {
-        append(text: fault.code)
+        append(text: fault.kind.code)
         append(text: fault.subject)
-        append(optionalText: fault.place)
-        append(text: fault.text)
+        append(optionalText: fault.storedPlace)
+        append(text: fault.sentence)
     }
 
     fileprivate mutating func append(demand: Demand) {
@@ -289,7 +258,7 @@ extension ByteReader {
     }
 
     fileprivate mutating func fault() throws -> Fault {
-        try Fault(code: words(), subject: words(), place: optionalWords(), text: words())
+        try Fault(code: words(), subject: words(), storedPlace: optionalWords(), sentence: words())
     }
 
     fileprivate mutating func demand() throws -> Demand {

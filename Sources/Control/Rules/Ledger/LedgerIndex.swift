@@ -21,8 +21,10 @@ struct LedgerIndex: Sendable {
     private(set) var unconfirmed: [Item<UnconfirmedMessage>] = []
     /// The entries of the three lists above, each with its notifier. They share one limit.
     private(set) var deliveryRecords: [Item<DutyID>] = []
+    /// The present faults of all gateways.
     private(set) var faults: [Item<Fault>] = []
-    private(set) var toldFaults: [Item<(fault: Fault, notifier: DutyID)>] = []
+    /// The faults that notifiers take to be active.
+    private(set) var notifiedFaults: [Item<(fault: Fault, notifier: DutyID)>] = []
     private(set) var releases: [Item<Demand>] = []
     private(set) var overrides: [Item<(demand: Demand, length: Duration)>] = []
     private(set) var confirmations: [Item<RuleLedger.EntryID>] = []
@@ -40,13 +42,23 @@ struct LedgerIndex: Sendable {
 
     /// `true` if the age of an entry can cause a message or a command.
     var hasTimedEntries: Bool {
-        !alarms.isEmpty || !silences.isEmpty || !pending.isEmpty || !faults.isEmpty || !toldFaults.isEmpty
+        !alarms.isEmpty || !silences.isEmpty || !pending.isEmpty || !faults.isEmpty || !notifiedFaults.isEmpty
             || !releases.isEmpty || !overrides.isEmpty
     }
 
     /// The last that was shown of a relay of this gateway.
     func state(of relay: Relay, at gateway: String) -> RelayState? {
         relays.last { $0.content.device == relay.device && (relay.isShared || $0.entry.author == gateway) }?.content
+    }
+
+    /// The pattern of each silence, and the time at which it ends.
+    var silenceEnds: [(pattern: String, until: UnixTime)] {
+        silences.map { ($0.content.pattern, $0.entry.time.earlier(by: .zero - $0.content.length)) }
+    }
+
+    /// Returns the faults that this notifier takes to be active.
+    func faults(notifiedTo notifier: DutyID) -> [Item<Fault>] {
+        notifiedFaults.filter { $0.content.notifier == notifier }.map { ($0.entry, $0.content.fault) }
     }
 
     func alarm(_ key: AlarmKey) -> ActiveAlarm? { alarmPlaces[key].map { alarms[$0].content } }
@@ -90,7 +102,7 @@ struct LedgerIndex: Sendable {
             unconfirmed.append((entry, message))
             deliveryRecords.append((entry, message.notifier))
         case .fault(let fault): faults.append((entry, fault))
-        case .toldFault(let fault, let notifier): toldFaults.append((entry, (fault, notifier)))
+        case .notifiedFault(let fault, let notifier): notifiedFaults.append((entry, (fault, notifier)))
         case .release(let demand): releases.append((entry, demand))
         case .override(let demand, let length): overrides.append((entry, (demand, length)))
         case .confirmed(let id): confirmations.append((entry, id))

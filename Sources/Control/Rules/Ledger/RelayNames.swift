@@ -123,7 +123,7 @@ extension RuleLedger.Content {
         case .record(var record) where record.kind != .address:
             rename(&record.device, &record.board)
             return .record(record)
-        case .record, .mark, .silence, .event, .notification, .sent, .budgetUse, .unconfirmed, .fault, .toldFault,
+        case .record, .mark, .silence, .event, .notification, .sent, .budgetUse, .unconfirmed, .fault, .notifiedFault,
             .confirmed:
             return self
         }

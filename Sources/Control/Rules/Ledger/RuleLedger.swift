@@ -34,9 +34,10 @@ package struct RuleLedger: Hashable, Sendable {
         /// One delivered message, which counts for the budget of the notifier.
         case budgetUse(notifier: DutyID)
         case unconfirmed(UnconfirmedMessage)
+        /// A fault that the author has at present.
         case fault(Fault)
-        /// The notifier has been told of the fault.
-        case toldFault(Fault, notifier: DutyID)
+        /// A fault whose beginning the notifier has got or will get, and whose end it has not.
+        case notifiedFault(Fault, notifier: DutyID)
         /// A state that a relay must reach once: after an alarm, an override or a control has ended.
         case release(Demand)
         case override(Demand, length: Duration)

@@ -65,19 +65,19 @@ struct LastNotifications: Sendable {
         let waiting: [SiteNotification] = step.index.pending.filter {
             $0.content.notifier == notifier && !ids.contains($0.entry.id)
         }.map(\.content)
-        let announced: Set<String> = Set((records + waiting).filter(\.saysActive).flatMap(\.faults).map(\.text))
+        let announced: Set<IncidentID> = Set((records + waiting).filter(\.saysActive).flatMap(\.faults).map(\.incident))
         Self.replace(own, by: records.filter { !Self.hasReturned($0, in: announced, step.index) }, &step)
         return attempt.notifications
     }
 
     /// Returns `true` for the end of a fault that has returned as part of one of these incidents. People get those with
     /// the end or after it, so the end needs no correction.
-    private static func hasReturned(_ record: SiteNotification, in incidents: Set<String>, _ index: LedgerIndex) -> Bool
+    private static func hasReturned(_ record: SiteNotification, in incidents: Set<IncidentID>, _ index: LedgerIndex)
+        -> Bool
     {
         guard !record.saysActive else { return false }
-        return index.toldFaults.contains { _, told in
-            told.notifier == record.notifier && incidents.contains(told.fault.text)
-                && record.faults.contains(where: told.fault.isSame)
+        return index.faults(notifiedTo: record.notifier).contains { _, fault in
+            incidents.contains(fault.incident) && record.faults.contains(where: fault.isSame)
         }
     }
 
@@ -147,15 +147,15 @@ struct LastNotifications: Sendable {
     {
         let ended: [Fault] = records.filter(\.saysActive).flatMap(\.faults).map { fault in
             var ended: Fault = fault
-            ended.text = FaultText(step.rules).pastSentence(about: fault)
+            ended.sentence = FaultText(step.rules).pastSentence(about: fault)
             return ended
         }
-        FaultMachine.send(ended, isActive: false, to: notifier, &step)
-        let notified: [Fault] = step.index.toldFaults.map(\.content.fault)
+        FaultMessage.sendEnd(of: ended, to: notifier.duty, &step)
+        let notified: [Fault] = step.index.notifiedFaults.map(\.content.fault)
         let lasting: [Fault] = records.filter { !$0.saysActive }.flatMap(\.faults).map {
             notified.first(where: $0.isSame) ?? $0
         }
-        FaultMachine.send(lasting, isActive: true, to: notifier, &step)
+        FaultMessage.sendBeginning(of: lasting, to: notifier.duty, &step)
     }
 
     /// Returns `true` if people have last got a silence while the alarm is beyond its limit, or the reverse.
@@ -176,9 +176,7 @@ struct LastNotifications: Sendable {
             if record.saysActive, step.index.has(.withheld, key) { return true }
             return Outbox.isNotified(notifier, of: alarm, step.index, step.rules)
         }
-        return step.index.toldFaults.contains { _, told in
-            told.notifier == notifier && record.faults.contains(where: told.fault.isSame)
-        }
+        return step.index.faults(notifiedTo: notifier).contains { record.faults.contains(where: $0.content.isSame) }
     }
 }
 

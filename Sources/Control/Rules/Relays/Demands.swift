@@ -107,9 +107,8 @@ enum Demands {
         guard !failures.isEmpty else { return "relay \"\(device)\" has no failure to reset" }
         step.remove(failures.map(\.entry))
         // The fault ends at once, so that the next failure is notified again.
-        let codes = [ConditionKind.relayUnproven, .relayTripped, .relayLockedOut].map(\.code)
         let faults = step.index.faults.filter { entry, fault in
-            codes.contains(fault.code) && fault.subject == device
+            fault.isOfKind(.relayUnproven, .relayTripped, .relayLockedOut) && fault.subject == device
                 && (!isOwn || entry.author == step.name)
         }
         step.remove(faults.map(\.entry))

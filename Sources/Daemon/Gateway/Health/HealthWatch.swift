@@ -35,7 +35,7 @@ struct HealthWatch: Sendable {
             try await clock.sleep(for: RuleTiming.faultCheckInterval)
             let status = await source.snapshot()
             if status.cluster != nil { await source.context.core.handle(.conditions(status.publishedConditions)) }
-            await source.rules.report(status.conditions)
+            await source.rules.checkFaults(status)
             await health.report(status)
             let total = status.core.ledger.total.received
             let rate = Double(total &- received) / began.duration(to: clock.now).inSeconds

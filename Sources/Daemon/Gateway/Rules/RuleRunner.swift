@@ -106,7 +106,7 @@ actor RuleRunner {
     var snapshot: MonitoringSnapshot {
         let alarms = engine.activeAlarms.map { AlarmDocument(name: $0.metric, gateway: $0.gateway, since: $0.since) }
         return MonitoringSnapshot(
-            conditions: engine.conditions, skippedReadings: inbox.inputs.counts.dropped,
+            ruleConditions: engine.conditions, skippedReadings: inbox.inputs.counts.dropped,
             lostNotifications: engine.lostNotifications, siteAlarms: isSite ? alarms : nil,
             heardSeries: engine.heardSeries, diagnosis: engine.diagnosis(at: context.clock.stamp))
     }

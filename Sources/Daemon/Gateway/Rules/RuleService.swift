@@ -46,7 +46,7 @@ final class RuleService: Sendable {
     var snapshot: MonitoringSnapshot {
         get async {
             var snapshot = await runner.snapshot
-            snapshot.conditions = notifiers.compactMap(\.problem) + snapshot.conditions
+            snapshot.notifierConditions = notifiers.compactMap(\.problem)
             snapshot.lostNotifications += notifiers.reduce(state.withLock { $0.lostEarlier }) { $0 + $1.lost }
             return snapshot
         }
@@ -55,9 +55,11 @@ final class RuleService: Sendable {
     /// `true` if another gateway of the site has a fault of the kinds that are notified.
     var hasFaultOfPeer: Bool { get async { await runner.hasFaultOfPeer } }
 
-    /// Passes this gateway's conditions on, so that people are told of faults. Call it about every ten seconds.
-    func report(_ conditions: [Condition]) async {
-        if context.configuration.needsRules { await runner.handle(.conditions(conditions)) }
+    /// Lets the rules record this gateway's faults, so that people are notified. Call it at each
+    /// `RuleTiming.faultCheckInterval`.
+    func checkFaults(_ status: StatusSnapshot) async {
+        guard context.configuration.needsRules else { return }
+        await runner.handle(.faultCheck(status.conditionsBesideRules, hasLeftCluster: status.hasLeftCluster))
     }
 
     /// Continues from the saved state. Call it before ``run(_:)``.

@@ -22,7 +22,8 @@ extension StatusSnapshot {
     /// The disk counts as hung if a commit takes longer.
     private static let hungDisk = Duration.seconds(5)
 
-    var presentConditions: [Condition] {
+    /// The conditions of the parts that read, store, upload and notify. The status lists them before those of the rules.
+    var conditionsOfParts: [Condition] {
         var conditions = alarmConditions + ringConditions
         conditions += brokers.compactMap(\.outage) + brokers.flatMap { $0.conditions(now: now) } + devices.conditions
         for sink in core.sinks {
@@ -42,8 +43,12 @@ extension StatusSnapshot {
                 "upload \(upload.name) has used \(ByteCount(Int64(use.bytes)).decimalText) of its \(budget.decimalText) for this month"
             conditions.append(Condition(.uploadBudgetLow, upload.name, text))
         }
-        conditions += (cluster?.conditions(now: now) ?? []) + control.conditions + monitoring.conditions
-        conditions += Self.quarantined(tree) + configurationConditions
+        return conditions + (cluster?.conditions(now: now) ?? []) + control.conditions + monitoring.notifierConditions
+    }
+
+    /// The conditions of the process and its configuration. The status lists them after those of the rules.
+    var conditionsOfProcess: [Condition] {
+        var conditions: [Condition] = Self.quarantined(tree) + configurationConditions
         conditions += configuration.current.monitoring.alarmsWithoutNotifier
         if !core.isBalanced { conditions.append(Condition(.ledgerUnbalanced, "", "the ledger does not balance")) }
         return conditions

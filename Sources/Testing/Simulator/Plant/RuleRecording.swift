@@ -31,7 +31,7 @@ package final class RuleRecording {
         case .inputs(let inputs): "\(inputs.count) inputs"
         case .ring: "ring"
         case .history(let request): "history of \(request.source)"
-        case .conditions: "conditions"
+        case .faultCheck: "conditions"
         case .setpoints: "setpoints"
         case .relay(let device, let report): "\(device) reports \(report)"
         case .readiness: "readiness"

@@ -182,11 +182,14 @@ extension World {
         }
         guard process.ticks.isMultiple(of: 40) else { return }
         writeRules(of: gateway, process, site)
-        let status: [Condition] = conditions(of: gateway, process).sorted { $0.severity > $1.severity }
-        let now: Stamp = gateway.clock.stamp(time, jitter: 0)
-        site.recording?.add(
-            status: process.engine.diagnosis(at: now).explained(status, wall: now.wall), of: gateway.index, at: time)
-        step(gateway, rules: .conditions(status))
+        if let recording: RuleRecording = site.recording {
+            let status: [Condition] = conditions(of: gateway, process).sorted { $0.severity > $1.severity }
+            let now: Stamp = gateway.clock.stamp(time, jitter: 0)
+            recording.add(
+                status: process.engine.diagnosis(at: now).explained(status, wall: now.wall), of: gateway.index, at: time
+            )
+        }
+        step(gateway, rules: .faultCheck(conditionsBesideRules(of: gateway, process)))
     }
 
     private func hasDisk(_ gateway: SimulatedGateway, _ process: RuleProcess) -> Bool {
@@ -194,6 +197,10 @@ extension World {
     }
 
     func conditions(of gateway: SimulatedGateway, _ process: RuleProcess) -> [Condition] {
+        conditionsBesideRules(of: gateway, process) + process.engine.conditions
+    }
+
+    private func conditionsBesideRules(of gateway: SimulatedGateway, _ process: RuleProcess) -> [Condition] {
         let missing = process.known.filter { !process.alive.contains($0) && plant?.bug != .deathsNotReported }.map {
             Condition(.peerMissing, $0, "")
         }
@@ -203,7 +210,7 @@ extension World {
             Condition(.deviceUnreadable, $0, "no message of device \($0) can be read")
         }
         let disk = hasDisk(gateway, process) ? [] : [Condition(.diskNotWritable, "", "the card cannot be written")]
-        return missing + unreadable + disk + process.engine.conditions
+        return missing + unreadable + disk
     }
 
     private func followMembers(of gateway: SimulatedGateway, _ process: RuleProcess) {
