@@ -8,15 +8,19 @@ struct AlarmAnnouncer: Sendable {
     private var stored: Set<String>?
     /// The revision of the ledger with which ``stored`` was last compared.
     private var comparedRevision: UInt64?
-    /// The notifiers to which the rules from before the last reload escalate. They must hear of the end of a removed
+    /// The notifiers to which the rules from before the last reload escalate. They must get the end of a removed
     /// rule.
     var formerEscalations: [DutyID: [String]] = [:]
-    /// Those of renamed rules, by their former duties.
+    /// The new names of renamed rules, by their former duties.
     var newNames: [DutyID: String] = [:]
+    /// The names of the derived series that lack an input. The announcements of their alarms say so.
+    var incompleteResults: Set<String> = []
 
-    /// Only the first call counts, as later states may still be on their way to the ring.
+    /// Sets the alarms that are active by the ring. Only the first call counts,
+    /// as later states may still be on their way to the ring.
     mutating func restore(stored: Set<String>) { self.stored = self.stored ?? stored }
 
+    /// Returns `true` if this gateway's log has the alarm as active.
     func isStored(_ metric: String) -> Bool { stored?.contains(metric) == true }
 
     /// Begins an alarm, or announces its new cause. That is news to somebody who has acknowledged the old one.
@@ -76,6 +80,7 @@ struct AlarmAnnouncer: Sendable {
         }
     }
 
+    /// Ends an alarm, and notifies all who have got its beginning.
     mutating func clear(_ change: AlarmChange, _ key: AlarmKey, _ step: inout Step) {
         let alarm = step.index.alarm(key)
         let escalation = !step.index.has(.escalated, key) ? [] : change.rule.escalation
@@ -98,21 +103,24 @@ struct AlarmAnnouncer: Sendable {
         } else if !change.command.isEmpty {
             step.directives.append(.command(change.command, for: nil))
         }
-        // An edit has taken the relay from the rule, so nothing else would switch it back.
-        if let claim = alarm?.demand, claim.isOn,
-            ![change.rule.command.first, change.command.first].contains(claim.device),
-            !step.offerers(of: claim.device).isEmpty
-        {
-            let safeLevel = step.rules.relays.first { $0.device == claim.device }?.safeLevel ?? false
-            Demands.release(
-                Demand(device: claim.device, board: claim.board, isOn: safeLevel, source: "the end of \(claim.source)"),
-                &step)
-        }
+        if let claim: Demand = alarm?.demand { Self.releaseFormerRelay(of: claim, at: change, &step) }
         let message: NotificationMessage = change.message(now: step.now, wall: step.wall)
         step.record(message)
         if wasNotified { Outbox.notify(notifiers, message, about: key, notes: notes, &step) }
     }
 
+    /// Gives its safe state to a relay that the alarm has switched on, if an edit has taken that relay from the rule.
+    /// Nothing else would switch it back.
+    private static func releaseFormerRelay(of claim: Demand, at end: AlarmChange, _ step: inout Step) {
+        let isStillNamed: Bool = [end.rule.command.first, end.command.first].contains(claim.device)
+        guard claim.isOn, !isStillNamed, !step.offerers(of: claim.device).isEmpty else { return }
+        let safeLevel: Bool = step.rules.relays.first { $0.device == claim.device }?.safeLevel ?? false
+        Demands.release(
+            Demand(device: claim.device, board: claim.board, isOn: safeLevel, source: "the end of \(claim.source)"),
+            &step)
+    }
+
+    /// Ends an alarm whose rule, device or gateway is gone.
     mutating func clearUnwatched(_ alarm: ActiveAlarm, _ step: inout Step) {
         var rule = AlarmRule(namedIn: alarm.message)
         rule.clearCommand = alarm.clearCommand
@@ -123,7 +131,7 @@ struct AlarmAnnouncer: Sendable {
         clear(change, alarm.key, &step)
     }
 
-    /// Ends an alarm without a word. Without a site, another gateway continues it, or has announced its end.
+    /// Ends an alarm without a notification. Without a site, another gateway continues it, or has announced its end.
     mutating func handOver(_ key: AlarmKey, metric: String, _ step: inout Step) {
         step.ledger.end(key)
         if isStored(metric) { store(metric, isActive: false, &step) }
@@ -151,6 +159,8 @@ struct AlarmAnnouncer: Sendable {
             Reading(series: Series(device: .alarms, metric: metric), stamp: step.stamp, value: .flag(isActive)))
     }
 
+    /// Adds an active alarm to the ledger, and returns it.
+    ///
     /// - Parameter isServed: `true` if the relay has got the state that the alarm wants.
     private func enter(
         _ change: AlarmChange, _ key: AlarmKey, of source: SiteSeries?, as state: AlarmState, isServed: Bool,
@@ -170,8 +180,8 @@ struct AlarmAnnouncer: Sendable {
         return alarm
     }
 
-    /// Without a site, a dead gateway cannot end its own alarm. Returns `true` if somebody has acknowledged one of
-    /// them.
+    /// Without a site, ends the same alarm of absent gateways, which cannot do that themselves. Returns `true` if
+    /// somebody has acknowledged one of those alarms.
     @discardableResult
     private func endAlarmsOfAbsentOwners(_ key: AlarmKey, _ step: inout Step) -> Bool {
         var isAcknowledged = false
@@ -193,7 +203,7 @@ extension AlarmRule {
 }
 
 extension Demand {
-    /// `nil` unless the command is `on` or `off`.
+    /// Makes the demand for a command of an alarm; `nil` unless the command is `on` or `off`.
     fileprivate init?(_ command: [String], of rule: AlarmRule, preferring gateway: String?, _ step: Step) {
         guard command.count == 2, command[1] == "on" || command[1] == "off" else { return nil }
         self.init(

@@ -27,15 +27,18 @@ struct AlarmConditions: Sendable {
     /// The last time in which `unless` was true, until the update that has found it false.
     private var suppression: ClosedRange<Duration>?
     private var isUnlessTrue = false
+    /// `true` shortly after a start, while `unless` has had no value yet.
     private var awaitsUnless = false
     /// `true` if an unknown condition has held an alarm back since the last update.
     private var isHiding = false
 
+    /// Compares the conditions with the current values. Call it at each tick.
+    ///
     /// - Parameter age: For how long this gateway has had the rule.
     mutating func update(_ rule: AlarmRule, age: Duration, _ values: CurrentValues, _ step: Step) {
         let when = Evaluation(rule.when, maximumAge: rule.maximumAge, for: nil, values, step)
         isHiding = false
-        if disarmingCause != nil { armedAt = step.now }
+        if isDisarmed { armedAt = step.now }
         let wasUnknown = isUnknown
         if wasUnknown, let gap = gaps.popLast() { gaps.append(gap.lowerBound...step.now) }
         if step.siteTime.isTrusted, rule.schedule?.contains(step.wall) == false {
@@ -62,6 +65,9 @@ struct AlarmConditions: Sendable {
     /// The detail of an alarm that ends by its conditions; `nil` if they end none.
     var disarmingCause: String? { if case .disarmed(let cause) = state { cause } else { nil } }
 
+    /// `true` while `when` is false, or the time is outside the schedule.
+    var isDisarmed: Bool { disarmingCause != nil }
+
     private var isUnknown: Bool { if case .unknown = state { true } else { false } }
 
     /// `true` for a reading from the time in which the alarm was disarmed, if a gap has followed: the flow of a pump
@@ -71,10 +77,10 @@ struct AlarmConditions: Sendable {
         return heardAt < gap.lowerBound && time - gap.upperBound < min(rule.maximumAge, gap.upperBound - gap.lowerBound)
     }
 
-    /// The part of this time that counts towards `hold`.
+    /// Returns the part of the time since `onset` that counts towards `hold`.
     func armedTime(since onset: Duration, at time: Duration) -> Duration {
         let start = max(onset, armedAt ?? onset)
-        return disarmingCause == nil ? time - start - unknownTime(since: start) : .zero
+        return isDisarmed ? .zero : time - start - unknownTime(since: start)
     }
 
     private func unknownTime(since start: Duration) -> Duration {
@@ -85,7 +91,8 @@ struct AlarmConditions: Sendable {
     ///
     /// - Parameter onset: The time from its first sign until it was due without conditions.
     mutating func admits(_ onset: ClosedRange<Duration>, by rule: AlarmRule, at time: Duration) -> Bool {
-        if let armedAt, time - armedAt < onset.upperBound - onset.lowerBound { return false }
+        let delay: Duration = onset.upperBound - onset.lowerBound
+        if let armedAt, time - armedAt < delay { return false }
         switch state {
         case .disarmed: return false
         case .unknown:
@@ -93,11 +100,7 @@ struct AlarmConditions: Sendable {
             return false
         case .armed where awaitsUnless: return false
         case .armed:
-            if !gaps.isEmpty, armedTime(since: onset.lowerBound, at: time) < onset.upperBound - onset.lowerBound,
-                onset.upperBound > onset.lowerBound
-            {
-                return false
-            }
+            if !gaps.isEmpty, delay > .zero, armedTime(since: onset.lowerBound, at: time) < delay { return false }
             guard let suppression, isUnlessTrue || time - suppression.upperBound < rule.suppressionAfter else {
                 return true
             }
@@ -106,7 +109,8 @@ struct AlarmConditions: Sendable {
         }
     }
 
-    /// The same for a violation that is over. One that has ended with the message that arms the alarm does not count.
+    /// Returns `true` if a violation that is over may still be announced. One that has ended with the message that arms
+    /// the alarm does not count.
     mutating func admits(_ missed: AlarmEvidence.Missed, by rule: AlarmRule) -> Bool {
         !isOutdated(readingOf: missed.heardAt, by: rule, at: missed.endedAt)
             && admits(missed.since...missed.since + rule.hold, by: rule, at: missed.endedAt - .milliseconds(1))

@@ -240,7 +240,7 @@ package struct RuleEngine: Sendable {
         for change in history { AlarmHandling.notifyHistory(change, &step) }
         observeAndForward(current, &step)
         let ended = derivation.tick(values, &step)
-        alarms.incompleteResults = Set(derivation.problems.map(\.subject))
+        alarms.announcer.incompleteResults = Set(derivation.problems.map(\.subject))
         for rule in ended { endResult(of: rule, &step) }
         clockProblems = clock.problems(at: step.stamp, of: name, presentPeers: step.duties.presentPeers)
         if wasInTouch != step.isolation.isInTouch {

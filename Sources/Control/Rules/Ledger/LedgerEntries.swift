@@ -8,6 +8,9 @@ struct AlarmKey: Hashable, Sendable {
     let subject: String
     /// Without a site, the gateway that evaluates it.
     var owner: String?
+
+    /// `true` for an alarm of a site, which any gateway of that site may evaluate.
+    var isOfSite: Bool { owner == nil }
 }
 
 /// An alarm that has begun and not ended.

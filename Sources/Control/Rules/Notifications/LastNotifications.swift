@@ -196,7 +196,7 @@ extension SiteNotification {
             notifier: notifier, notifierName: notifierName, alarm: alarm, message: shortMessage)
         if let alarm {
             if saysActive { record.notes.cause = message.alarmCause }
-            return alarm.owner == nil || isFallbackCopy ? [record] : []
+            return alarm.isOfSite || isFallbackCopy ? [record] : []
         }
         return faults.filter(\.hasEnd).map { fault in
             record.faults = [fault]
