@@ -1,0 +1,82 @@
+import Duties
+import Model
+
+// Gives an observation to the table of current values and to the rules that read it. It may come from a device, a peer
+// or the ring.
+extension RuleEngine {
+    /// Between two readings for peers of a series that is only watched for silence.
+    private static let thinnedInterval = Duration.milliseconds(250)
+
+    mutating func observeAndForward(_ observations: [Observation], _ step: inout Step) {
+        var forwarded: [RuleMessage.Addressed] = []
+        let peers = step.rules.isSite ? step.duties.presentPeers : []
+        for observation in observations {
+            guard let match = observe(observation, &step), !peers.isEmpty else { continue }
+            if match.isThinned {
+                let sentAt = thinnedAt[observation.source]
+                if observation.kind == .held || sentAt.map({ observation.time - $0 < Self.thinnedInterval }) == true {
+                    continue
+                }
+                if sentAt != nil || thinnedAt.count < Limits.series { thinnedAt[observation.source] = observation.time }
+            }
+            let duties =
+                switch observation.kind {
+                case .sent: match.duties + match.controls
+                case .undated: match.duties
+                case .held, .repeated, .ended: match.controls
+                }
+            forwarded.append((observation, duties))
+        }
+        for bytes in messages(.readings, of: forwarded, now: step.now) {
+            step.directives += peers.map { .send(bytes, to: $0) }
+        }
+    }
+
+    /// Returns the rules that read the series; `nil` if there are none.
+    @discardableResult
+    mutating func observe(_ observation: Observation, _ step: inout Step) -> Interests.Match? {
+        let match = interests.match(observation.series, step.rules)
+        if let value = observation.unendedValue, RelaySeries.isOfDevice(value, in: observation.series) {
+            // It also goes to peers, one of which may switch the relay.
+            step.devicesWithOwnSwitched.insert(observation.series.device)
+        } else if !match.isWanted {
+            return nil
+        }
+        if !observation.kind.isConfirmation || values[observation.source]?.current?.number == nil {
+            derivation.inputWillChange(at: observation.time, for: match.duties, values)
+        }
+        values.observe(observation, named: match.name)
+        let isCurrent: Bool =
+            !observation.kind.isConfirmation || values[observation.source]?.current?.time == observation.time
+        alarms.observe(observation, for: match.duties, isCurrent: isCurrent, &step)
+        if match.concernsRelays { hasNewValues = true }
+        return match
+    }
+
+    mutating func observeHistory(_ history: [Observation], _ step: Step) {
+        for reading in history {
+            alarms.observeHistory(reading, for: interests.match(reading.series, step.rules).duties, step)
+        }
+    }
+
+    mutating func noteOnline(_ returns: [Observation]) {
+        for news in returns { values.noteOnline(news.source, at: news.time) }
+    }
+
+    mutating func noteRejected(_ rejections: [Observation]) {
+        for rejection in rejections {
+            values.reject(rejection.source, at: rejection.time)
+            alarms.loseValue(of: rejection.source, at: rejection.time)
+        }
+    }
+
+    mutating func noteGuessed(_ sleeps: [Observation]) {
+        for sleep in sleeps { values.noteGuessedSleep(of: sleep.source, at: sleep.time) }
+        hasNewValues = true
+    }
+
+    mutating func setKeptValues(_ kept: [Observation]) {
+        for value in kept { values.keep(value.kind == .ended ? nil : value, of: value.source) }
+        if !kept.isEmpty { hasNewValues = true }
+    }
+}

@@ -1,0 +1,43 @@
+import Duties
+import Model
+
+// Reads values from the ring: the last ones before a start, and those in the copies of other gateways' logs.
+extension RuleEngine {
+    mutating func read(_ ring: RingSnapshot, _ step: inout Step) {
+        alarms.peerAlarms = ring.peerAlarms
+        if step.rules.isSite, intake.isRecalling(now: step.now) {
+            let recalled = intake.recalled(from: ring, gateway: name, at: step.stamp)
+            alarms.watch(recalled.map(\.source).filter { !interests.match($0.series, step.rules).duties.isEmpty }, step)
+            recall(recalled, from: ring, step)
+        }
+        let copies = intake.copies(in: ring, at: step.stamp)
+        // Each gateway may have its own derived series of one name.
+        for copy in copies where copy.series.device != .derived { observe(copy, &step) }
+        for copy in copies where copy.series.device == .derived && !step.rules.isSite {
+            derivation.recall(copy, values, step)
+        }
+    }
+
+    /// A series that no rule reads any more gets no updates here, so its device would soon seem to be absent.
+    mutating func forgetUnreadValues(_ rules: RuleSet) {
+        values.keepSeries { $0.series.metric == RelaySeries.metric || interests.match($0.series, rules).isWanted }
+    }
+
+    /// Earlier readings give inputs and totals, and alarms continue from them. They start no relay.
+    mutating func recall(_ recalled: [Observation], from ring: RingSnapshot, _ step: Step) {
+        for observation in recalled.sorted(by: { $0.time > $1.time }) {
+            derivation.recall(observation, values, step)
+            let match = interests.match(observation.series, step.rules)
+            guard match.isWanted, values[observation.source] == nil, step.rules.exists(observation.source) else {
+                continue
+            }
+            derivation.inputWillChange(at: step.now, for: match.duties, values)
+            values.observe(observation, named: match.name)
+            values.noteUnheard(observation.source, at: step.now)
+            if observation.hasKnownAge { values.keep(observation, of: observation.source) }
+        }
+        guard !step.rules.alarms.isEmpty else { return }
+        let stored: [Observation] = intake.newestValues(in: ring, gateway: name, at: step.stamp)
+        alarms.recall(stored, values, startedAt: startedAt ?? step.now, step)
+    }
+}
