@@ -1,9 +1,9 @@
 /// What the configuration lets people change of a rule.
 package struct Leeway: Hashable, Sendable {
     package var isLocked = false
-    /// For all its limits. A rule that switches a device needs it.
+    /// The range within which people may set each limit. A rule that switches a device is not adjustable without it.
     package var range: ClosedRange<Double>?
-    /// For the scheduled time of the fullest day. The schedule of a control needs it.
+    /// The range for the scheduled time of the fullest day. The schedule of a control is not adjustable without it.
     package var daily: ClosedRange<Duration>?
 }
 
@@ -16,9 +16,9 @@ package protocol AdjustableRule: Sendable {
     var leeway: Leeway { get }
     var switchesDevice: Bool { get }
     var schedule: Schedule? { get set }
-    /// Its limits by their keys in the configuration, except those that are read from a bucket.
+    /// The limits of the rule by their keys in the configuration, except those that are read from a bucket.
     var numbers: [String: Double] { get set }
-    /// Why its limits contradict each other; `nil` if they do not.
+    /// The reason why the limits contradict each other; `nil` if they do not.
     var limitFault: String? { get }
 }
 

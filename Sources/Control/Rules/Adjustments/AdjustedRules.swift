@@ -4,16 +4,16 @@ package struct AdjustedRules: Sendable {
         /// `alarm/frost`
         package let key: String
         package let adjustment: Adjustment
-        /// Why it is ignored; `nil` if it is in force.
+        /// The reason why the adjustment is ignored; `nil` if it is in force.
         package let fault: String?
-        /// `false` if this gateway has nothing to do with it. Another one may have its rule.
+        /// `true` if the adjustment concerns this gateway. Otherwise another gateway may have its rule.
         package let isOwn: Bool
         package let text: String
     }
 
     package private(set) var alarms: [AlarmRule]
     package private(set) var controls: [ControlRule]
-    /// By key.
+    /// All adjustments, in the order of their keys.
     package private(set) var entries: [Entry] = []
 
     /// - Parameter adjustments: By the ``AdjustableRule/key`` of their rules.

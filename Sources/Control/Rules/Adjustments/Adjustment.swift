@@ -11,9 +11,9 @@ package struct Adjustment: Hashable, Sendable {
     }
 
     package struct Values: Hashable, Sendable {
-        /// By their keys in the configuration.
+        /// The limits, by their keys in the configuration.
         package var limits: [String: Double] = [:]
-        /// Empty if it is not concerned.
+        /// The periods of the schedule. The list is empty if the schedule is not adjusted.
         package var schedule: [String] = []
 
         package init(limits: [String: Double], schedule: [String]) {
@@ -29,7 +29,7 @@ package struct Adjustment: Hashable, Sendable {
         }
     }
 
-    /// All that an alarm from the page can have besides its limits. So it cannot switch a device.
+    /// The settings of an alarm that was made in the web UI, besides its limits. Such an alarm cannot switch a device.
     package struct NewAlarm: Hashable, Sendable {
         package let series: String
         package let notifier: String
@@ -48,7 +48,7 @@ package struct Adjustment: Hashable, Sendable {
     package static let periodLimit = 64
 
     package let values: Values
-    /// What they have replaced.
+    /// The values of the configuration that ``values`` have replaced.
     package let original: Values
     package let newAlarm: NewAlarm?
     /// The name of a phone.
@@ -154,7 +154,7 @@ package struct Adjustment: Hashable, Sendable {
 
     // MARK: Words
 
-    /// `on_below = 15, where the file has on_below = 16; set by Anna on 2026-03-01`
+    /// Describes the adjustment, such as `on_below = 15, where the file has on_below = 16; set by Anna on 2026-03-01`.
     ///
     /// - Parameter rule: As the configuration has it now.
     package func text(beside rule: (any AdjustableRule)?) -> String {

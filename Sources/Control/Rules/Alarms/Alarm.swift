@@ -5,7 +5,7 @@ import Model
 /// One rule applied to one series. It evaluates itself, whichever gateway owns it.
 struct Alarm: Sendable {
     let key: AlarmKey
-    /// Its metric in the device `(alarms)`.
+    /// The metric under which the device `(alarms)` stores the state of this alarm.
     let metric: String
     var evidence: AlarmEvidence
     /// Who decides the alarm if there is no site. The alarm itself never reads it.

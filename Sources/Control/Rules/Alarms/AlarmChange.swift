@@ -6,7 +6,7 @@ package struct AlarmChange: Hashable, Sendable {
     struct Measurement: Hashable, Sendable {
         let value: Double
         let unit: String?
-        /// On the clock of the machines' `now`; `nil` if it is not known.
+        /// The time of the measurement, since the boot; `nil` if it is not known.
         let time: Duration?
     }
 

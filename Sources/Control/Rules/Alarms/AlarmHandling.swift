@@ -6,7 +6,7 @@ import Model
 enum AlarmHandling {
     /// `covey query '(alarms)'` has the earlier ones.
     static let historyLimit = 100
-    /// What a reminder says of its alarm.
+    /// The words that a reminder adds to the text of its alarm.
     static let reminder: String = "still active and not acknowledged"
     private static let silenceLimit = 64
 
@@ -115,7 +115,8 @@ enum AlarmHandling {
         Outbox.notify(recipients, message, about: key, notes: notes, &step)
     }
 
-    /// Those that an edit has given to an active alarm. The history records that they have got it.
+    /// Returns the notifiers that an edit has given to an active alarm, and that must now get it. A line in the history
+    /// records that for each of them.
     private static func addedNotifiers(
         of alarm: ActiveAlarm, _ entry: RuleLedger.Entry, by rule: AlarmRule, _ step: inout Step
     ) -> [DutyID] {

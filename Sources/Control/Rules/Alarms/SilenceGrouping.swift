@@ -17,7 +17,8 @@ struct SilenceGrouping {
         return last + .seconds(1)
     }
 
-    /// Only sensors that fell silent at about the same time are expected to return with this one.
+    /// Returns how long the end of a silence waits for other sensors. Only those that fell silent at about the same
+    /// time are expected to return with this one.
     func waitAtEnd(of key: AlarmKey, _ step: Step) -> Duration {
         let silent = step.index.alarms.prefix(Self.searchLimit).filter {
             $0.content.isSilence && $0.content.key.duty == key.duty

@@ -37,7 +37,7 @@ extension AlarmRule {
         return value > (above ?? .infinity) - margin || value < (below ?? -.infinity) + margin
     }
 
-    /// `is 1.5 °C, below 2`
+    /// Describes a value for a notification, such as `is 1.5 °C, below 2`.
     func detail(of value: (number: Double, unit: String?)?, isBeyond: Bool, isPast: Bool = false) -> String {
         guard let (number, unit) = value else { return "sends again" }
         let amount = Self.text(of: number) + (unit.map { " " + $0 } ?? "")

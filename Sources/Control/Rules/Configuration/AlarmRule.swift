@@ -22,7 +22,7 @@ package struct AlarmRule: Hashable, Sendable {
         case info, warning, critical
     }
 
-    /// Of pairs of rule and series.
+    /// The most alarms of a gateway. Each pair of a rule and a series is one alarm.
     package static let alarmLimit = 4096
 
     package var name: String
@@ -48,12 +48,12 @@ package struct AlarmRule: Hashable, Sendable {
     /// How long the value must be beyond a limit.
     package var hold = Duration.zero
     package var silence: Duration?
-    /// `nil` compares each value.
+    /// The length of the sliding window; `nil` if each value is compared by itself.
     package var window: Duration?
     package var aggregate = Aggregate.mean
     /// The limit of `time_above` and `time_below`.
     package var threshold = 0.0
-    /// It ignores these devices, and watches their successors in their place.
+    /// The retired devices. The rule ignores them, and watches their successors in their place.
     var retirements = Retirements()
     /// Names of `[[notify]]` elements.
     package var notify: [String] = []

@@ -15,13 +15,13 @@ package struct ControlRule: Hashable, Sendable {
             self.raisesValue = raisesValue
         }
 
-        /// Their keys in the configuration.
+        /// The keys of the two limits in the configuration.
         package var onKey: String { raisesValue ? "on_below" : "on_above" }
         package var offKey: String { raisesValue ? "off_above" : "off_below" }
     }
 
     package let name: String
-    /// At least one. Several relays take turns, and replace each other.
+    /// The relays of the control, at least one. Several relays take turns, and replace each other.
     package let devices: [String]
     /// `DEVICE/METRIC`; `nil` if it has only a schedule.
     package var series: String?
@@ -32,7 +32,7 @@ package struct ControlRule: Hashable, Sendable {
     package var longestRun: Duration?
     /// The pause after the longest run.
     package var rest = Duration.zero
-    /// `nil` for the safe state of the relay.
+    /// The state that the control wants while it cannot decide; `nil` for the safe state of the relay.
     package var safeLevel: Bool?
     package var leeway = Leeway()
 
@@ -44,7 +44,8 @@ package struct ControlRule: Hashable, Sendable {
     /// The keys of shared state that it reads, each as `BUCKET/KEY`.
     package var stateKeys: [String] { [limits?.on.key, limits?.off.key].compactMap(\.self) }
 
-    /// `false` if a value that raises the alarm also starts a run. A limit in a bucket is taken to fit.
+    /// Returns `true` if the control may want no run while the alarm is active. That is not so if each value that
+    /// raises the alarm also starts a run. A limit in a bucket is assumed to fit.
     package func mayBeSatisfied(during alarm: AlarmRule) -> Bool {
         guard let limits else { return false }
         guard alarm.series.pattern == series, (limits.raisesValue ? alarm.above : alarm.below) == nil else {

@@ -8,9 +8,9 @@ package struct NotifierPolicy: Hashable, Sendable {
 
         /// The most messages within any ``period``.
         package let messages: Int
-        /// At most a day.
+        /// The length of the sliding period, which is at most a day.
         package let period: Duration
-        /// Of the messages, so many are only for critical alarms.
+        /// The part of ``messages`` that only critical alarms may use.
         package var reserve = 0
 
         package init(messages: Int, period: Duration) {
@@ -22,7 +22,7 @@ package struct NotifierPolicy: Hashable, Sendable {
     package struct Fallback: Hashable, Sendable {
         /// The name of the notifier whose messages it gets.
         package let primary: String
-        /// How long that one has to deliver them.
+        /// The time that the primary notifier has to deliver a message.
         let delay: Duration
 
         package init(for primary: String, delay: Duration) {

@@ -4,11 +4,11 @@ package struct Protections: Hashable, Sendable {
     package var minimumOff = Duration.zero
     /// The relays that must be off while this one is on.
     package var interlock: [String] = []
-    /// How long those must have been off.
+    /// How long the interlocked relays must have been off.
     package var interlockPause = Duration.zero
     /// The relay is off unless all of them hold.
     package var requirements: [Comparison] = []
-    /// All of them must hold while the relay is on, except for ``proofTime``.
+    /// The conditions that must all hold while the relay is on. They may be false for up to ``proofTime``.
     package var proof: [Comparison] = []
     package var proofTime = Duration.seconds(30)
     /// The pause after a failed proof or a trip; `nil` waits for a person.

@@ -17,7 +17,7 @@ package struct RuleSet: Sendable {
     package struct Notifier: Hashable, Sendable {
         let name: String
         let duty: DutyID
-        /// How long a fault must last before it is told; `nil` if none is.
+        /// How long a fault must last before it is notified; `nil` if this notifier gets no faults.
         package var faultDelay: Duration?
         package var policy: NotifierPolicy
 
@@ -38,8 +38,8 @@ package struct RuleSet: Sendable {
         case unknown
     }
 
-    /// In a site, the holder of a rule's duty decides for all series. Otherwise each gateway decides for the series
-    /// that it stores.
+    /// `true` in a site, where the holder of a rule's duty decides for all series. Otherwise each gateway decides for
+    /// the series that it stores.
     package var isSite = true
     package var alarms: [Alarm] = []
     package var derived: [(duty: DutyID, rule: DerivedSeries)] = []
@@ -60,7 +60,8 @@ package struct RuleSet: Sendable {
 
     package init() {}
 
-    /// An alarm that switches a device goes on with a retired sensor. It may have been added after the retirement.
+    /// Sets the catalogue, and makes the alarms follow its retirements. An alarm that switches a device keeps a retired
+    /// sensor, as it may have been added after the retirement.
     package mutating func adopt(_ catalogue: Catalogue) {
         self.catalogue = catalogue
         for place in alarms.indices where !alarms[place].rule.switchesDevice {

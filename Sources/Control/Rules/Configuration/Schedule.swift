@@ -11,7 +11,7 @@ package struct Schedule: Hashable, Sendable {
         /// Seconds from the midnight before its beginning.
         fileprivate let seconds: Range<Int64>
 
-        /// `nil` for any other text.
+        /// Parses a period of the configuration; `nil` if the text is none.
         package init?(_ text: String) {
             let words = text.lowercased().replacing("–", with: "-").replacing(" - ", with: "-").replacing(
                 ", ", with: ","
@@ -25,7 +25,7 @@ package struct Schedule: Hashable, Sendable {
             seconds = start..<(end > start ? end : end + 86_400)
         }
 
-        /// In the form that ``init(_:)`` reads.
+        /// The period in the form that ``init(_:)`` reads.
         package var text: String {
             var runs: [ClosedRange<Int>] = []
             for day in days.sorted() {
@@ -106,14 +106,14 @@ package struct Schedule: Hashable, Sendable {
         return starts.filter { $0 > now }.min().map { UnixTime($0 * 1000) }
     }
 
-    /// Local days since 1970.
+    /// Returns the local day of a time, counted from 1970.
     private func day(at time: Int64) -> Int64 { (time + Int64(zone.offset(at: time))).flooredDivision(by: 86_400) }
 
-    /// 1970-01-01 was a Thursday.
+    /// Returns the day of the week, from 0 for Monday. 1970-01-01 was a Thursday.
     private static func weekday(of day: Int64) -> Int { Int((day % 7 + 10) % 7) }
 
-    /// Each period runs once on each of its days. A time that clocks show twice means the first, and one that they skip
-    /// means an hour later.
+    /// Returns `true` if the time is within a period. Each period runs once on each of its days. A time that clocks
+    /// show twice means the first, and one that they skip means an hour later.
     package func contains(_ time: UnixTime) -> Bool {
         let now = time.rawValue.flooredDivision(by: 1000)
         let today = day(at: now)

@@ -4,7 +4,7 @@ package enum Threshold: Hashable, Sendable {
     /// `BUCKET/KEY`.
     case state(String)
 
-    /// `nil` unless the text is `BUCKET/KEY`. `2 l/min` is a number with a unit.
+    /// Parses `BUCKET/KEY`; `nil` for any other text, including a number with a unit such as `2 l/min`.
     package init?(key text: String) {
         let parts = text.split(separator: "/", maxSplits: 1)
         guard parts.count == 2, !text.hasPrefix("/"), !parts[0].contains(" ") else { return nil }

@@ -15,7 +15,7 @@ struct DerivationMachine: Sendable {
         let since: Duration
         var due: Duration
         var integratedUntil: Duration
-        /// In kWh, since the last total that this gateway has stored or received.
+        /// The energy in kWh since the last total that this gateway has stored or received.
         var pending = 0.0
         var falls: InputFalls = InputFalls()
 
@@ -25,7 +25,8 @@ struct DerivationMachine: Sendable {
 
     /// Stored totals are rounded, so smaller gains prove nothing.
     private static let roundingError = 1e-5
-    /// After a start, the first probe that reports must not count as the mean of all.
+    /// How long a mean waits for all of its probes after a start, so that the first one does not count as the mean of
+    /// all.
     private static let gatherTime = Duration.seconds(60)
 
     /// The derived series that have an input which they cannot use, as of the last tick.
@@ -47,7 +48,7 @@ struct DerivationMachine: Sendable {
         totalsByDuty.values.allSatisfy { $0.imported >= 0 && $0.exported >= 0 && $0.value.isFinite }
     }
 
-    /// A series that keeps its name and function keeps its total.
+    /// Applies the rules of the step. A series that keeps its name and function keeps its total.
     mutating func setRules(_ values: CurrentValues, _ step: Step) {
         if let saved = savedTotals.take(), step.rules.isSite { totalsByDuty = saved }
         for index in derivations.indices { integrate(index, until: step.now, values) }
@@ -63,7 +64,8 @@ struct DerivationMachine: Sendable {
         }
     }
 
-    /// Call it before the table gets a new value of an input, as each power holds until the next.
+    /// Counts the energy up to this time. Call it before the table gets a new value of an input, as each power holds
+    /// until the next.
     ///
     /// - Parameter duties: The duties of the rules that have the input.
     mutating func inputWillChange(at time: Duration, for duties: [DutyID], _ values: CurrentValues) {
@@ -112,7 +114,8 @@ struct DerivationMachine: Sendable {
         }
     }
 
-    /// A peer has read the input while this gateway has heard nothing, so its total has the energy of that time.
+    /// Discards the energy that is not in a total yet. A peer has read the input while this gateway has heard nothing,
+    /// so the peer's total has the energy of that time.
     mutating func dropGuesses(for duties: [DutyID], now: Duration) {
         for index in derivations.indices where duties.contains(derivations[index].duty) {
             derivations[index].pending = 0
@@ -177,7 +180,8 @@ struct DerivationMachine: Sendable {
         return rule.inputs.contains { values[$0].allSatisfy { $0.current == nil } }
     }
 
-    /// `false` while a peer may know more of the inputs.
+    /// Returns `true` if no peer can know more of the inputs: this board is in touch, or all inputs are its own
+    /// hardware.
     private func isTrusted(_ rule: DerivedSeries, _ values: CurrentValues, _ step: Step) -> Bool {
         step.isolation.isInTouch
             || rule.inputs.allSatisfy { values[$0].map(\.newest?.source.board) == [step.name] }
@@ -260,7 +264,8 @@ struct DerivationMachine: Sendable {
         return rule.function.toleratesGaps && Self.differInKind(inputs, for: rule) ? nil : inputs
     }
 
-    /// In the unit of the first input that has had one, so that a result keeps its unit when a probe dies.
+    /// Converts the inputs to the unit of the first one that has had a unit, so that a result keeps it when a probe
+    /// dies.
     private func converted(_ inputs: [Observation], for rule: DerivedSeries, _ values: CurrentValues) -> [Observation] {
         let unit = rule.inputs.lazy.flatMap { values[$0] }.compactMap(\.newest?.series.unit).first
         return inputs.map { input in
@@ -279,7 +284,8 @@ struct DerivationMachine: Sendable {
         return kinds.count > 1
     }
 
-    /// A mean stands in for a sensor, so it must not make a value of unknown age look current.
+    /// Returns the recent values of an input, one for each board that has it. A mean stands in for a sensor, so it gets
+    /// no value of unknown age.
     private func sources(of input: String, for rule: DerivedSeries, at time: Duration, _ values: CurrentValues)
         -> [Observation]
     {

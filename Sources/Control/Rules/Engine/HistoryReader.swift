@@ -8,7 +8,7 @@ struct HistoryReader: Sendable {
     /// The series whose rhythms are needed, as the last fault check has found them.
     var quietSeries: [SiteSeries] = []
 
-    /// Only the first call counts.
+    /// Records the start of this process. Only the first call counts.
     mutating func noteStart(_ ring: RingSnapshot, _ step: Step) {
         if start == nil { start = (step.now, ring.latest.map(\.time).max()) }
     }

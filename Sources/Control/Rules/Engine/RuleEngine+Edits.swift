@@ -15,7 +15,7 @@ extension RuleEngine {
         }.map(\.device)
     }
 
-    /// What would end with these rules, each in a sentence.
+    /// Returns a sentence for each run, override, failure and active alarm that would end with the new rules.
     package func losses(under new: RuleSet) -> [String] {
         let index = ledger.index
         var losses: [String] = []

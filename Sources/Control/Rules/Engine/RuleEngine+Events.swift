@@ -49,7 +49,7 @@ extension RuleEngine {
         /// Add the stored readings to the request, and return it as ``Event/history(_:)``, also if that fails. There is
         /// one at a time.
         case readHistory(HistoryRequest)
-        /// For the log.
+        /// Write the beginning or the end of an alarm to the log.
         case alarm(AlarmChange)
         /// Send device, verb and argument as a command, at most once. Report success if there is an entry.
         case command([String], for: RuleLedger.EntryID?)

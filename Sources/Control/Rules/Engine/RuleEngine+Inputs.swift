@@ -3,7 +3,7 @@ import Model
 
 // Turns the inputs of this gateway's devices into observations, for its own rules and for those of its peers.
 extension RuleEngine {
-    /// Between two rejections of one series for peers.
+    /// The shortest time between two rejections of one series that peers get.
     private static let rejectionInterval = Duration.seconds(10)
 
     mutating func receive(_ inputs: [RuleInput], _ step: inout Step) {
@@ -173,7 +173,8 @@ extension RuleEngine {
         sendToSite(.keptValues, kept, &step)
     }
 
-    /// A result bridges a restart, an outage or an edit for as long as its inputs would.
+    /// Ends the value of a derived series that lacks inputs. It bridges a restart, an outage or an edit for as long as
+    /// its inputs would.
     mutating func endResult(of rule: DerivedSeries, _ step: inout Step) {
         let oldest = step.now - rule.maximumAge
         let usable = rule.inputs.count { input in
@@ -187,8 +188,8 @@ extension RuleEngine {
         endValues(by: ValueEnd(of: .derived, metric: rule.name, at: step.stamp), mayBeOutage: mayResume, &step)
     }
 
-    /// A new reading of a device of the site has come over the network. A text or `false` proves nothing: it may be a
-    /// line of this gateway's audit trail, or a will from its own broker.
+    /// Records that the network works, if the reading has come over it from a device of the site. A text or `false`
+    /// proves nothing: it may be a line of this gateway's audit trail, or a last will from its own broker.
     private func noteAnswer(_ reading: Reading, of source: SiteSeries, _ step: inout Step) {
         let device = source.series.device
         guard source.board == nil, !reading.mayBeOutdated, device != .derived, device != .alarms else { return }

@@ -4,7 +4,7 @@ import Model
 // Gives an observation to the table of current values and to the rules that read it. It may come from a device, a peer
 // or the ring.
 extension RuleEngine {
-    /// Between two readings for peers of a series that is only watched for silence.
+    /// The shortest time between two readings that peers get of a series that is only watched for silence.
     private static let thinnedInterval = Duration.milliseconds(250)
 
     mutating func observeAndForward(_ observations: [Observation], _ step: inout Step) {

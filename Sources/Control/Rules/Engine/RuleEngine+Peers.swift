@@ -36,8 +36,8 @@ extension RuleEngine {
         }
     }
 
-    /// Earlier versions send an undated reading only to alarms and derived series, and the end of a value only to
-    /// controls.
+    /// Infers the kind of a reading from an earlier version. Those send an undated reading only to alarms and derived
+    /// series, and the end of a value only to controls.
     private mutating func withKind(_ reading: Observation, duties: [DutyID], _ step: Step) -> Observation {
         let controls = interests.match(reading.series, step.rules).controls
         var reading = reading

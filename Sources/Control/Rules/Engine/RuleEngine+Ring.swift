@@ -18,12 +18,14 @@ extension RuleEngine {
         }
     }
 
-    /// A series that no rule reads any more gets no updates here, so its device would soon seem to be absent.
+    /// Forgets the series that no rule reads any more. They get no updates here, so their devices would soon seem
+    /// absent.
     mutating func forgetUnreadValues(_ rules: RuleSet) {
         values.keepSeries { $0.series.metric == RelaySeries.metric || interests.match($0.series, rules).isWanted }
     }
 
-    /// Earlier readings give inputs and totals, and alarms continue from them. They start no relay.
+    /// Adopts the ring's last readings as inputs and totals, and lets the alarms continue from them. They start no
+    /// relay.
     mutating func recall(_ recalled: [Observation], from ring: RingSnapshot, _ step: Step) {
         for observation in recalled.sorted(by: { $0.time > $1.time }) {
             derivation.recall(observation, values, step)

@@ -3,7 +3,7 @@ package import Model
 
 /// An active alarm, for people.
 package struct AlarmView: Hashable, Sendable {
-    /// Its metric in the device `(alarms)`.
+    /// The metric under which the device `(alarms)` stores the state of this alarm.
     package let metric: String
     /// The gateway that has raised it.
     package let gateway: String
@@ -70,7 +70,7 @@ extension RuleEngine {
 
     package var hasAlarmRules: Bool { !rules.alarms.isEmpty }
 
-    /// The oldest first.
+    /// The active alarms of all gateways, the oldest first.
     package var activeAlarms: [AlarmView] {
         let index = ledger.index
         return index.alarms.map { entry, alarm in
@@ -81,7 +81,7 @@ extension RuleEngine {
         }
     }
 
-    /// The oldest first.
+    /// The latest lines of the history of alarms, the oldest first.
     package var history: [(time: UnixTime, gateway: String, event: AlarmEvent)] {
         ledger.index.events.suffix(AlarmHandling.historyLimit).map { ($0.entry.time, $0.entry.author, $0.content) }
     }

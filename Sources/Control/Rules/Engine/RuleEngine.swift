@@ -5,10 +5,13 @@ package import Model
 ///
 /// A step passes one event through these machines, which share the replicated ``RuleLedger``:
 ///
-///     Intake ─▶ CurrentValues ─┬▶ AlarmMachine ─▶ Demands ─▶ RelayMachine
-///                     ▲        ├▶ DerivationMachine             ▲
-///      peers ─────────┘        └────────────────────────────────┘
-///     AlarmMachine, FaultMachine ─▶ Outbox ─▶ NotificationQueue ─▶ LastNotifications
+///     devices, ring, peers ─▶ CurrentValues ─┬▶ AlarmMachine ─▶ Demands ─▶ RelayMachine
+///                                            ├▶ DerivationMachine             ▲
+///                                            └────────────────────────────────┘
+///     RuleProblem ─▶ FaultRecorder ─▶ FaultMachine ─┬▶ Outbox ─▶ NotificationQueue
+///                                     AlarmMachine ─┘
+///
+/// `RuleEngine+Inputs.swift` begins the way of a value, and `RuleEngine+Faults.swift` describes that of a fault.
 ///
 /// In a site, gateways send each other the readings that any rule reads, so each can take over any duty. Without a
 /// site, each gateway decides for the series that it stores, and gets those of others from the copies of their logs.
@@ -273,7 +276,7 @@ package struct RuleEngine: Sendable {
         }
     }
 
-    /// Without a site, totals continue from the ring.
+    /// The state that is saved and sent to peers. Without a site it has no totals, as those continue from the ring.
     var savedRules: SavedRules { SavedRules(ledger: ledger.set, totals: rules.isSite ? derivation.totals : []) }
 
     /// - Parameter margin: The time until the next save. It counts as used, so that no series of power cuts extends a
@@ -321,7 +324,7 @@ package struct RuleEngine: Sendable {
 }
 
 extension RuleEngine.Event {
-    /// These come thousands of times a second.
+    /// `true` for the events that may come thousands of times a second.
     fileprivate var isFrequent: Bool {
         switch self {
         case .inputs, .message: true

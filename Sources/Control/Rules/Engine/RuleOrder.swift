@@ -12,13 +12,13 @@ package enum RuleOrder: Hashable, Sendable {
     /// if its effect is not known.
     case command(device: String, isOn: Bool?)
 
-    /// Of a silence and of an override. Nobody remembers a longer one.
+    /// The longest silence or override. Nobody remembers a longer one.
     package static let longestTime = Duration.seconds(31 * 86_400)
 }
 
 /// Why an order was not carried out.
 package enum OrderRefusal: Hashable, Sendable, CustomStringConvertible {
-    /// It names nothing that it could apply to.
+    /// The order names nothing that it could apply to.
     case invalid(String)
     /// A protection or an override of the relay forbids it.
     case protected(String)

@@ -50,7 +50,7 @@ struct SaveMachine: Sendable {
 
     func hasRequested(_ revision: UInt64) -> Bool { revision == requestedRevision }
 
-    /// A large state is not written for each of its notifications.
+    /// Returns `true` if a notification may cause a save now. A large state is not written for each of them.
     func maySaveAtOnce(now: Duration) -> Bool { pause == .seconds(1) || now - requestedAt >= pause }
 
     /// Returns the directive that writes the state; `nil` if the disk has it.
@@ -71,7 +71,8 @@ struct SaveMachine: Sendable {
         disk = .responsive
     }
 
-    /// A state that still waits must not reach its relay after the opposite one was decided.
+    /// Drops the held switchings that these directives reverse. A state must not reach its relay after the opposite one
+    /// was decided.
     mutating func cancelSwitchings(reversedBy directives: @autoclosure () -> [RuleEngine.Directive]) {
         guard !held.isEmpty else { return }
         for case .switchRelay(let device, let isOn, _) in directives() {

@@ -28,7 +28,7 @@ struct Step {
     var awaitsPeer: Bool
     var ledger: LedgerReplica
     var directives: [RuleEngine.Directive] = []
-    /// These wait until the ledger is on the disk.
+    /// The directives that wait until the ledger is on the disk.
     var durableDirectives: [RuleEngine.Directive] = []
     /// Readings for the ring.
     var readings: [Reading] = []

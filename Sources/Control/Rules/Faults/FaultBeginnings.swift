@@ -51,8 +51,8 @@ struct FaultBeginnings {
         }
     }
 
-    /// A sensor whose silence began while this gateway could not listen gets its whole `max_age` from then on. Returns
-    /// the rest of that time; `nil` for any other fault.
+    /// Returns how much time a silent sensor still has to report; `nil` for any other fault. A sensor whose silence
+    /// began while this gateway could not listen gets its whole `max_age` from then on.
     private static func timeToReport(of symptom: Symptom, _ step: Step) -> Duration? {
         guard let failure: EquipmentFailure = symptom.fault.failure, failure.kind == .silent,
             let lastDeafAt: Duration = step.isolation.lastDeafAt
@@ -69,7 +69,8 @@ struct FaultBeginnings {
         return isAboutItself || isPartOfCutOff || Self.isSilenced(fault, step.index) || isReportedByAlarm(fault, step)
     }
 
-    /// Whoever silences an alarm for maintenance may unplug its sensor, so that silence includes the alarm's faults.
+    /// Returns `true` if a silence covers the fault. Whoever silences an alarm for maintenance may unplug its sensor,
+    /// so that silence includes the alarm's faults.
     private static func isSilenced(_ fault: Fault, _ index: LedgerIndex) -> Bool {
         if index.isSilenced(fault.kind.code) { return true }
         guard fault.kind == .alarmUnable else { return false }

@@ -189,7 +189,8 @@ struct FaultEnds {
         return (isInSight || step.duties.knownPeers.isEmpty) && !isRepaired(failure, of: member, step)
     }
 
-    /// If the cause of an incident is over, its other faults stay notified as incidents of their own.
+    /// Removes the ended faults of an incident from the ledger. If its cause is over, its other faults stay notified as
+    /// incidents of their own.
     private func removeEndedFaults(of progress: Progress, _ step: inout Step) {
         let incident: NotifiedIncident = progress.incident
         guard progress.isOver(incident.cause) else { return step.remove(progress.over.map(\.entry)) }

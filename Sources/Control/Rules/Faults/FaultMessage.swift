@@ -60,7 +60,8 @@ enum FaultMessage {
             state: state, severity: .warning, text: text)
     }
 
-    /// Each notifier gets a message of its own, and the history shows equal ones as one line.
+    /// Adds a line to the history, unless its last one is equal. Each notifier gets a message of its own for the same
+    /// incident.
     private static func addToHistory(_ message: NotificationMessage, _ step: inout Step) {
         if step.index.events.last?.content.text != message.text { step.record(message) }
     }

@@ -3,7 +3,7 @@ import Model
 
 /// An ``Incident`` whose beginning a notifier has got, as the ledger has it.
 struct NotifiedIncident {
-    /// One of its faults.
+    /// One fault of the incident.
     struct Member {
         let entry: RuleLedger.Entry
         let symptom: Symptom

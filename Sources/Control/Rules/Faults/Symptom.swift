@@ -35,7 +35,8 @@ struct Symptom: Sendable {
     /// Returns `true` if both may have begun with one event.
     func beganWith(_ other: Symptom) -> Bool { !isOlder(than: other) && !other.isOlder(than: self) }
 
-    /// A slow sensor was last heard some time before the event, so its failure seems older than it is.
+    /// Returns `true` if this failure began clearly before the other one. A slow sensor was last heard some time before
+    /// the event, so its failure seems older than it is.
     private func isOlder(than other: Symptom) -> Bool {
         lasted - (fault.failure?.reportTime ?? .zero) / 2 > other.lasted + Self.spread
     }

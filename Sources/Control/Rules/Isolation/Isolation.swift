@@ -12,7 +12,8 @@
 /// | ``hearsNothing`` | nothing has answered since, for more than 10 s | its own outputs get their safe state |
 /// | ``isCutOff`` | a device or the virtual IP has vanished too | it reports one fault instead of many |
 struct Isolation: Sendable {
-    /// After the network has returned, the next ping to a dead peer may take 7.5 s, and the reports a moment.
+    /// The time that peers need to find each other after the network has returned. The next ping to a dead peer may
+    /// take 7.5 s, and the reports a moment.
     private static let reunionTime: Duration = .seconds(8)
 
     let now: Duration

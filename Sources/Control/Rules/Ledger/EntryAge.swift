@@ -20,7 +20,7 @@ extension [UInt8] {
 }
 
 extension EntryAge {
-    /// Earlier versions end their data before this list.
+    /// Reads a list of ages. The list is empty if the data ends here, as that of earlier versions does.
     static func list(from reader: inout ByteReader) throws -> [EntryAge] {
         guard !reader.isAtEnd else { return [] }
         return try reader.list(limit: limit, "ages") { EntryAge(id: try $0.entryID(), age: try $0.duration()) }

@@ -148,7 +148,7 @@ extension RelayRecord {
         return ControlPhase(control: kind.rawValue, device: device, board: place, state: .interrupted, used: delay)
     }
 
-    /// `nil` for the run of a control.
+    /// Reads the record that is stored in the form of a phase; `nil` if the phase is the run of a control.
     fileprivate init?(_ phase: ControlPhase) {
         guard let kind = Kind(rawValue: phase.control) else { return nil }
         if Self.releasedKinds.contains(kind) {

@@ -6,7 +6,7 @@ struct AlarmKey: Hashable, Sendable {
     let duty: DutyID
     /// The series in words, or `no PATTERN` for a rule that no series has matched.
     let subject: String
-    /// Without a site, the gateway that evaluates it.
+    /// The gateway that evaluates the alarm; `nil` in a site.
     var owner: String?
 
     /// `true` for an alarm of a site, which any gateway of that site may evaluate.
@@ -35,7 +35,7 @@ struct ActiveAlarm: Hashable, Sendable {
     var name: String { message.alarm }
     /// The notes of each notification that repeats ``message``.
     var notes: NotificationNotes { NotificationNotes(isCommandWaiting: isCommandWaiting) }
-    /// Its metric in the device `(alarms)`.
+    /// The metric under which the device `(alarms)` stores the state of this alarm.
     var metric: String { AlarmRule.metric(name: name, subject: key.subject) }
 
     /// The pattern may match the name of its rule, or its metric.
@@ -46,7 +46,7 @@ struct ActiveAlarm: Hashable, Sendable {
 struct AlarmMark: Hashable, Sendable {
     /// Raw values are part of the format.
     enum Kind: UInt8, Sendable {
-        /// It began during a silence, and nobody has been told.
+        /// The alarm began during a silence, and nobody has been notified.
         case withheld
         case reminded
         case escalated
@@ -84,7 +84,7 @@ struct Demand: Hashable, Sendable {
     var board: String?
     let isOn: Bool
     var maintains = false
-    /// For people: `alarm frost`.
+    /// The name of the origin for people, such as `alarm frost`.
     let source: String
 }
 
@@ -100,7 +100,7 @@ struct ControlPhase: Hashable, Sendable {
 
     var control: String
     var device: String
-    /// `nil` for a relay that several gateways reach.
+    /// The gateway whose output the relay is; `nil` for a relay that several gateways reach.
     var board: String?
     var state = State.running
     /// The time that it has run, or rested, before this entry.
@@ -112,11 +112,11 @@ struct ControlPhase: Hashable, Sendable {
 /// A relay as the gateway that switches it sees it.
 package struct RelayState: Hashable, Sendable {
     package internal(set) var device: String
-    /// `nil` while nobody wants a state.
+    /// The state that the relay should have; `nil` while nobody wants one.
     package let wanted: Bool?
     /// Who wants it, and why.
     package let reason: String?
-    /// `nil` if the device has not reported a state.
+    /// The state that the device has reported; `nil` if it has reported none.
     package let reported: Bool?
     /// Why the wanted state is not confirmed yet; `nil` if it is.
     package let obstacle: String?

@@ -5,7 +5,7 @@ import Model
 struct LedgerIndex: Sendable {
     typealias Item<Content> = (entry: RuleLedger.Entry, content: Content)
 
-    /// One for each key, although both parts of a partition may have raised it.
+    /// The active alarms. There is one for each key, although both parts of a partition may have raised it.
     private(set) var alarms: [Item<ActiveAlarm>] = []
     /// The alarms that want a relay in some state.
     private(set) var claims: [Item<Demand>] = []

@@ -27,10 +27,10 @@ struct LedgerReplica: Sendable {
 
     var isCommitted: Bool { removed.isEmpty && endedAlarms.isEmpty }
 
-    /// When the entry has appeared here; `nil` if that was in this step.
+    /// Returns when the entry has appeared here; `nil` if that was in this step.
     func arrival(of id: RuleLedger.EntryID) -> Duration? { firstSeen[id] }
 
-    /// For how long some gateway is known to have had the entry. It needs no wall clock.
+    /// Returns for how long some gateway is known to have had the entry. That needs no wall clock.
     func watchedAge(of id: RuleLedger.EntryID, now: Duration) -> Duration {
         now - (firstSeen[id] ?? now) + agesAtArrival[id, default: .zero]
     }
@@ -44,8 +44,8 @@ struct LedgerReplica: Sendable {
         return max(seen, .milliseconds(siteTime.wall.rawValue &- entry.time.rawValue))
     }
 
-    /// Those of runs, overrides and silences, each with `margin` added, and those of rests. A rest gets no margin, as
-    /// it must not end early.
+    /// Returns the ages to save: those of runs, overrides and silences, each with `margin` added, and those of rests. A
+    /// rest gets no margin, as it must not end early.
     func ages(now: Duration, margin: Duration = .zero) -> [EntryAge] {
         let runs = index.phases.filter { $0.content.state == .running }.map(\.entry)
         let limited: [EntryAge] = (runs + index.overrides.map(\.entry) + index.silences.map(\.entry)).map {
@@ -57,8 +57,8 @@ struct LedgerReplica: Sendable {
         return Array((limited + rests).prefix(EntryAge.limit))
     }
 
-    /// Also those of the records of relays. These are not saved: that would wear the card, and too small an age is
-    /// safe.
+    /// Returns the ages for peers, which include those of the records of relays. The latter are not saved: that would
+    /// wear the card, and too small an age is safe.
     func agesForPeers(now: Duration) -> [EntryAge] {
         let records = index.records.map { EntryAge(id: $0.entry.id, age: watchedAge(of: $0.entry.id, now: now)) }
         return Array((ages(now: now) + records).prefix(EntryAge.limit))
@@ -109,7 +109,7 @@ struct LedgerReplica: Sendable {
         markChanged()
     }
 
-    /// Call it after a change of the ``RelayNames``.
+    /// Builds the index anew. Call it after a change of the ``RelayNames``.
     mutating func rebuildIndex() {
         commit()
         index = LedgerIndex(set, gateway: gateway)

@@ -8,7 +8,7 @@ import Duties
 struct RelayNames: Sendable {
     typealias Record = LedgerIndex.Item<RelayRecord>
 
-    /// The oldest first.
+    /// The records of names and addresses, the oldest first.
     let records: [Record]
     private let gateway: String
     /// The names of the relays that have had several, or have been those of one board and of the site.

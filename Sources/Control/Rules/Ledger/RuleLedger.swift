@@ -54,7 +54,7 @@ package struct RuleLedger: Hashable, Sendable {
         let id: EntryID
         /// The gateway that has added it.
         let author: String
-        /// When that was, by its clock.
+        /// The time at which the entry was added, by the clock of its author.
         let time: UnixTime
         let isTimeTrusted: Bool
         var content: Content
@@ -64,7 +64,7 @@ package struct RuleLedger: Hashable, Sendable {
     private static let originLimit = 64
     private static let entryLimit = 8 * AlarmRule.alarmLimit
 
-    /// Ascending.
+    /// The present entries, in ascending order of their ids.
     private(set) var entries: [Entry] = []
     /// The last entry of each origin that this replica has seen, ascending.
     private var seen: [EntryID] = []
@@ -97,7 +97,7 @@ package struct RuleLedger: Hashable, Sendable {
 
     private func hasSeen(_ id: EntryID) -> Bool { seen.contains { $0.origin == id.origin && $0.clock >= id.clock } }
 
-    /// A list of the seen ids, and one of the entries.
+    /// Appends the encoded ledger: a list of the seen ids, and one of the entries.
     func write(to bytes: inout [UInt8]) {
         bytes.append(list: seen) { $0.append(id: $1) }
         bytes.append(list: entries) { $1.write(to: &$0) }

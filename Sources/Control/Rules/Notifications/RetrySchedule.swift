@@ -32,7 +32,7 @@ package struct RetrySchedule: Sendable {
     private var requestedUntil = Duration.zero
     /// The critical alarm that was tried last.
     private var lastCritical: String?
-    /// The oldest first.
+    /// The messages that only some of their recipients have got, the oldest first.
     private var partials: [Partial] = []
 
     private var serverChecks = 0
@@ -52,7 +52,7 @@ package struct RetrySchedule: Sendable {
     /// The number of messages that some recipients still lack.
     package var partialCount: Int { partials.count }
 
-    /// A message to send to its other recipients, if no new one waits.
+    /// Returns a message that is due for its remaining recipients. Send it if no new message waits.
     package func duePartial(now: Duration) -> Delivery? { partials.first { $0.retryAt <= now }?.delivery }
 
     package func permits(_ delivery: Delivery, now: Duration) -> Bool {

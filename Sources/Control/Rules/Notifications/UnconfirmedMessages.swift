@@ -14,7 +14,7 @@ struct UnconfirmedMessage: Hashable, Sendable {
     var notifier: DutyID
     var notifierName: String
     let message: NotificationMessage
-    /// Its place among the unconfirmed messages of its notifier.
+    /// The place of the message among the unconfirmed ones of its notifier.
     let order: Int
     var attempts: Int = 0
     /// The signatures of all who have answered it.

@@ -87,7 +87,7 @@ enum RuleMessage {
     }
 
     case readings([Observation])
-    /// They have no kinds.
+    /// Readings from an earlier version, which sends no ``Observation/Kind``.
     case readingsOfEarlierVersion([Addressed])
     /// `sentAt` is on this gateway's clock.
     case state(State, wantsAnswer: Bool, sentAt: Duration)
@@ -99,11 +99,11 @@ enum RuleMessage {
     case history([Observation])
     case keptValues([Observation])
 
-    /// More than the rules of a gateway.
+    /// The most duties that a message may name. No gateway has so many rules.
     static let dutyLimit = 2048
-    /// What the link between gateways takes, without room for the header.
+    /// The most bytes of a state. The link between gateways carries 2 MiB, and the header needs a part of that.
     static let stateLimit = (2 << 20) - 1024
-    /// So many of the longest series and values fit that limit.
+    /// The most readings in a message. So many of the longest series and values fit ``stateLimit``.
     static let readingsPerMessage = 1024
     private static let readingLimit = 1 << 16
 

@@ -7,7 +7,7 @@ struct SiteClock: Sendable {
     /// A peer's wall clock, in a message of its rules.
     struct Offer: Sendable {
         let time: UnixTime
-        /// `false` if the peer has it from another gateway.
+        /// `true` if the time is that of the peer's own clock, and `false` if the peer has it from another gateway.
         let isOwn: Bool
     }
 

@@ -9,7 +9,7 @@ struct RuleProblem: Sendable {
         // The subject is the name of an alarm.
 
         case alarmLacksLimit(InputProblem)
-        /// Its `when` is neither true nor false.
+        /// The alarm's `when` is neither true nor false.
         case alarmLacksCondition(Evaluation.Unknown)
         case alarmLacksSensor(EquipmentFailure)
         /// The series sends only words, such as `offline`.
@@ -39,9 +39,9 @@ struct RuleProblem: Sendable {
         case relayNotFollowing(wantedOn: Bool, RelayObstacle)
         /// The relay has failed earlier, and has not shown since that it works.
         case relayUnrepaired(EquipmentFailure)
-        /// Its control has taken another relay, as this one did not follow.
+        /// The relay did not follow, so its control has taken another one.
         case relayReplaced(isAnswering: Bool)
-        /// It was removed from the configuration while it may have been on.
+        /// The relay was removed from the configuration while it may have been on.
         case relayAbandoned
         /// Something outside of Covey keeps switching it back.
         case relayContested
@@ -50,11 +50,11 @@ struct RuleProblem: Sendable {
         /// A rule wants it on, and a protection keeps it off.
         case relayBlocked(RelayDecision.Cause)
         case relayOverridden(isOn: Bool, RelayObstacle?)
-        /// Its `proof` did not hold. `unknown` is set if a sensor of the proof has no value.
+        /// The relay's `proof` did not hold. `unknown` is set if a sensor of the proof has no value.
         case relayUnproven(Protections, unknown: InputProblem?)
-        /// Its device has switched it off. Without a `pause`, it waits for a person or for the device.
+        /// The relay's device has switched it off. Without a `pause`, it waits for a person or for the device.
         case relayTripped(cause: String, pause: Duration?)
-        /// It has tripped so often that it waits for a person.
+        /// The relay has tripped so often that it waits for a person.
         case relayLockedOut(trips: Int)
         case requirementUnknown(Evaluation.Unknown)
         /// These gateways can switch the relay, and do not know its protections.

@@ -15,7 +15,7 @@ struct DeadManTimer: Sendable {
     /// The longest wait for the answer before a renewal.
     private static let answerTime: Duration = .seconds(1)
 
-    /// `nil` if the relay may lack its timer.
+    /// When the timer was last restarted; `nil` if the relay may lack its timer.
     private var renewedAt: Duration?
     private var askedAt: Duration?
     /// The time of the last report, if that has said `on`.
@@ -41,7 +41,7 @@ struct DeadManTimer: Sendable {
         askedAt = nil
     }
 
-    /// Call it at each step while a peer switches the relay.
+    /// Forgets the state of the timer. Call it at each step while a peer switches the relay.
     mutating func leaveToPeer() {
         forgetRenewal()
         hasExpired = false

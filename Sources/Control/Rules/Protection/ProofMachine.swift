@@ -24,8 +24,8 @@ struct ProofMachine: Sendable {
     private var count: Count?
     private var evaluation = Evaluation()
 
-    /// Call it at each step while a peer switches the relay. The time without a proof is counted here too, as the duty
-    /// of a pump whose partner is dead moves faster than a proof can fail.
+    /// Counts the time without a proof, at each step while a peer switches the relay. The duty of a pump whose partner
+    /// is dead moves faster than a proof can fail.
     ///
     /// - Parameter level: The level as this gateway or that peer has it.
     mutating func follow(_ known: RelayKnowledge, level: Bool?, _ values: CurrentValues, _ step: Step) {
@@ -38,8 +38,8 @@ struct ProofMachine: Sendable {
         }
     }
 
-    /// Call it at each step while this gateway switches the relay. Returns why the relay must be off; `nil` if it need
-    /// not.
+    /// Checks the proof, at each step while this gateway switches the relay. Returns why the relay must be off; `nil`
+    /// if it may run.
     mutating func step(_ known: RelayKnowledge, _ values: CurrentValues, _ step: inout Step) -> StopCause? {
         let relay: Relay = known.relay
         let protections: Protections = relay.protections

@@ -31,7 +31,7 @@ struct RelayGuard: Sendable {
         }
     }
 
-    /// Call it at each step while a peer switches the relay.
+    /// Keeps the protections up to date, at each step while a peer switches the relay.
     ///
     /// - Parameter levelAtPeer: The level that this peer has of the relay.
     mutating func follow(levelAtPeer: Bool?, _ known: RelayKnowledge, _ values: CurrentValues, _ step: Step) {

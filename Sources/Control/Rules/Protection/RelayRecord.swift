@@ -4,15 +4,15 @@ struct RelayRecord: Hashable, Sendable {
     enum Kind: String, Sendable {
         case started = "(started)"
         case stopped = "(stopped)"
-        /// Its proof has failed, and has not held since.
+        /// The relay's proof has failed, and has not held since.
         case unproven = "(unproven)"
-        /// It did not start, so that its control has taken another relay. It has not been on since.
+        /// The relay did not start, so that its control has taken another one. It has not been on since.
         case replaced = "(replaced)"
-        /// Of the relays of its control, it has had the last run.
+        /// The relay has had the last run of its control.
         case lastRun = "(last run)"
-        /// Its device has switched it off. The detail is the cause.
+        /// The relay's device has switched it off. The detail is the cause.
         case tripped = "(tripped)"
-        /// It has run well since its last trip.
+        /// The relay has run well since its last trip.
         case recovered = "(recovered)"
         /// The detail is its ``RelayAddress``, for ``RelayNames``.
         case address = "(address)"
@@ -27,7 +27,7 @@ struct RelayRecord: Hashable, Sendable {
 
     let kind: Kind
     var device: String
-    /// `nil` for a relay that several gateways reach.
+    /// The gateway whose output the relay is; `nil` for a relay that several gateways reach.
     var board: String?
     /// The time from the event to this entry.
     var delay = Duration.zero
@@ -37,7 +37,7 @@ struct RelayRecord: Hashable, Sendable {
 }
 
 extension Step {
-    /// The oldest first.
+    /// Returns the relay's records of these kinds, the oldest first.
     func records(_ kinds: RelayRecord.Kind..., of relay: Relay) -> [LedgerIndex.Item<RelayRecord>] {
         index.records.filter { _, record in
             record.device == relay.device && record.board == board(of: relay) && kinds.contains(record.kind)

@@ -15,7 +15,7 @@ import Model
 ///
 /// Each gateway that hears a trip records it, as the duty may be moving.
 struct TripMachine: Sendable {
-    /// After so many overloads the relay waits for a person.
+    /// The number of overloads after which the relay waits for a person.
     private static let lockoutCount = 3
     /// A device may name the cause this long after it has reported off.
     private static let reportTime = Duration.seconds(5)
@@ -39,7 +39,7 @@ struct TripMachine: Sendable {
     /// The last step in which the relay was on, if that was the step before this one.
     private var countedAt: Duration?
 
-    /// Call it when the relay reports that it is on.
+    /// Handles the relay's report that it is on.
     ///
     /// - Parameter known: The knowledge from before that report.
     mutating func reportOn(_ known: RelayKnowledge, _ step: inout Step) {
@@ -51,7 +51,7 @@ struct TripMachine: Sendable {
         if known.level == nil { Self.endTrip(.energyLimit, of: known.relay, &step) }
     }
 
-    /// Call it when the device reports a trip, for a cause such as `overpower`.
+    /// Handles the device's report of a trip, for a cause such as `overpower`.
     ///
     /// - Parameter known: The knowledge from before that report.
     mutating func reportTrip(_ cause: String, _ known: RelayKnowledge, _ step: inout Step) {
@@ -94,7 +94,7 @@ struct TripMachine: Sendable {
         step.addRecord(.tripped, of: relay, detail: cause)
     }
 
-    /// Call it when the device reports no cause for a trip of this kind any more.
+    /// Handles the device's report that it has no cause for a trip of this kind any more.
     mutating func reportEnd(of kind: TripKind, _ known: RelayKnowledge, _ step: inout Step) {
         guard kind == .voltage, voltageTrips > 1 else { return Self.endTrip(kind, of: known.relay, &step) }
         let pause: Duration = Self.firstRestartPause.doubled(voltageTrips - 2, upTo: Self.longestVoltagePause)
@@ -113,7 +113,8 @@ struct TripMachine: Sendable {
         step.records(.tripped, of: relay).contains { pause(after: $0.content, of: relay) == nil }
     }
 
-    /// Call it at each step while this gateway switches the relay.
+    /// Counts the running time, and ends the pauses that are over. Call it at each step while this gateway switches the
+    /// relay.
     mutating func step(_ known: RelayKnowledge, _ step: inout Step) {
         let relay: Relay = known.relay
         if let end: Duration = voltageTripEndsAt, step.now >= end {

@@ -12,7 +12,7 @@ import Model
 ///
 /// Invariant: after ``store(isRunning:hasYielded:_:)``, the ledger has at most one run of the control.
 struct ControlRun {
-    /// What the age of a running entry is worth.
+    /// How reliable the age of a running entry is as the length of its run.
     private enum Count {
         case certain
         /// The relay was off for a part of it.
@@ -26,7 +26,8 @@ struct ControlRun {
 
     /// A shorter time is that of a message.
     private static let tolerance = Duration.seconds(1)
-    /// After a power cut a relay may need minutes to find its network.
+    /// How long a run waits for the first report of its relay. After a power cut a relay may need minutes to find its
+    /// network.
     private static let longestWait = Duration.seconds(600)
 
     let rule: ControlRule
@@ -41,7 +42,7 @@ struct ControlRun {
     /// keeps it, as a peer may have had the relay on.
     private var unheardTime: Duration = .zero
     private var count = Count.certain
-    /// `nil` if there is no run.
+    /// The present phase of the run; `nil` if there is no run.
     private var phase: ControlPhase?
     /// `true` if the run is too long only if an uncertain time counts. The relay is switched off, but no rest begins.
     private var isOverrunUnproven = false
@@ -124,7 +125,7 @@ struct ControlRun {
         }
     }
 
-    /// What it wants of its other relays. An alarm may add one of them to a run.
+    /// The control's wish for its other relays. An alarm may add one of them to a run.
     var standbyWish: Wish { wish.isOn ? wish(false, .standby(relay.device), .standby) : wish }
 
     private func wish(_ isOn: Bool, _ cause: Wish.ControlCause, _ basis: Wish.Basis) -> Wish {
@@ -208,7 +209,7 @@ extension ControlPhase {
         return next
     }
 
-    /// What the passing of time alone makes of it; `nil` if the run is over.
+    /// Returns the phase that results if only time passes; `nil` if the run is over then.
     fileprivate func advanced(by elapsed: Duration, under rule: ControlRule) -> ControlPhase? {
         var next = self
         switch state {

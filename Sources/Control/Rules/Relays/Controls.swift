@@ -54,8 +54,9 @@ struct Controls: Sendable {
         }
     }
 
-    /// A board that hears nothing interrupts its copy of a run. That is a new entry, so it outlives the end of the run
-    /// here. It would start the relay without a need, and shorten the next run.
+    /// Ends the runs that a returning board has brought back. A board that hears nothing interrupts its copy of a run.
+    /// That is a new entry, so it outlives the end of the run here. It would start the relay without a need, and
+    /// shorten the next run.
     private func endRevivedRuns(_ step: inout Step) {
         let revived = step.index.phases.filter { entry, phase in
             guard entry.author != step.name, phase.board == nil, phase.state != .resting, phase.used > .zero,
@@ -75,7 +76,7 @@ struct Controls: Sendable {
         return isSafeOn && !hasRun && chosen.relay.address?.isOnNetwork == true ? .idle : nil
     }
 
-    /// A run that `max_on` has cut short goes on when an edit raises that limit.
+    /// Continues the runs that `max_on` has cut short, if an edit has raised that limit.
     private static func extendRuns(on relay: Relay, after old: RuleSet, _ step: inout Step) {
         for (entry, phase) in phases(of: relay, step) where phase.state == .resting && phase.hasOverrun {
             guard let used = old.controls.first(where: { $0.name == phase.control })?.longestRun,
@@ -90,7 +91,7 @@ struct Controls: Sendable {
         }
     }
 
-    /// Call it before the relay gets an `on` for these controls.
+    /// Resumes the interrupted runs of these controls. Call it before the relay gets an `on` for them.
     static func resumeRuns(of controls: [String], on relay: Relay, _ step: inout Step) {
         guard !controls.isEmpty else { return }
         step.ledger.commit()
@@ -110,8 +111,8 @@ struct Controls: Sendable {
         step.index.phases.filter { $0.content.concerns(relay, step) }
     }
 
-    /// A renamed control goes on with its run. A relay must not stay on because its control was removed while no
-    /// gateway ran.
+    /// Ends the runs of controls that no longer exist, so that the relay does not stay on. A renamed control goes on
+    /// with its run.
     private static func endFormerRuns(on relay: Relay, _ step: inout Step) {
         let controls = step.rules.controls.filter { $0.devices.contains(relay.device) }
         for (entry, phase) in phases(of: relay, step) where !controls.contains(where: { $0.name == phase.control }) {

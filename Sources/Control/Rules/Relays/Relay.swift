@@ -7,11 +7,11 @@ package struct Relay: Hashable, Sendable {
     /// `true` if other gateways with this id mean the same device.
     package let isShared: Bool
     let safeLevel: Bool
-    /// How long it may take to report a state.
+    /// How long the relay may take to report a state.
     let timeout: Duration
     let duty: DutyID
-    /// Those that the rules apply. The output service has the minimum times of GPIO outputs, and the interlocks among
-    /// them.
+    /// The protections that the rules apply. The output service has the minimum times of GPIO outputs, and the
+    /// interlocks among them.
     package var protections = Protections()
     /// `true` if only the gateway that polls it gets its reports.
     package var isPolled = false
@@ -59,13 +59,13 @@ package enum RelayReport: Hashable, Sendable {
     case state(isOn: Bool)
     /// Why nothing can be sent; `nil` if it can.
     case notReadyReason(String?)
-    /// It has refused the state, or has answered with something else.
+    /// The relay has refused the state, or has answered with something else.
     case refused(String)
-    /// It will accept the state once a minimum time is over.
+    /// The relay will accept the state once a minimum time is over.
     case postponed(String)
-    /// It has carried out a plain command.
+    /// The relay has carried out a plain command.
     case commanded
-    /// It has gone offline or has come back, so that its state is not known.
+    /// The relay has gone offline or has come back, so that its state is not known.
     case presenceChanged
     /// The protection of its device has switched it off, for a cause such as `overpower`. That may be old news.
     case tripped(String)

@@ -22,15 +22,15 @@ struct RelayDecision: Sendable {
         /// `true` if a rule has switched it, and its device is about to be removed.
         var isLeaving = false
         var override: Bool?
-        /// Of the controls and the active alarms.
+        /// The wishes of the controls and of the active alarms.
         var wishes: [Wish] = []
         var release: Demand?
 
-        /// Those that yield to no other.
+        /// The wishes that yield to no other wish.
         var decidingWishes: [Wish] { wishes.filter { wish in !wishes.contains(where: wish.yields) } }
 
-        /// It is `true` during a voltage trip in which nobody wants the relay off. Covey then sends nothing, as an
-        /// `off` would keep the device from restoring its output.
+        /// `true` during a voltage trip in which nobody wants the relay off. Covey then sends nothing, as an `off`
+        /// would keep the device from restoring its output.
         var awaitsOwnRecovery: Bool {
             guard case .trip(let cause, _) = stop, TripKind(cause: cause) == .voltage else { return false }
             return waitingPartner == nil && !isLeaving && RelayDecision.decide(withoutProtections)?.isOn != false
@@ -78,12 +78,12 @@ struct RelayDecision: Sendable {
 enum StopCause: Sendable {
     /// The relay runs without its proof.
     case unproven([Comparison])
-    /// It was stopped for that. Without a `pause`, it waits for a person.
+    /// The relay was stopped because its proof has failed. Without a `pause`, it waits for a person.
     case failedProof([Comparison], pause: Duration?)
     case requirement(Comparison)
     case unknownRequirement(Evaluation.Unknown)
     /// Both are on, and the partner was first.
     case interlock(partner: String)
-    /// Its device has switched it off.
+    /// The relay's device has switched it off.
     case trip(cause: String, pause: Duration?)
 }

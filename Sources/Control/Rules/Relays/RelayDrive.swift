@@ -19,7 +19,8 @@ struct RelayDrive: Sendable {
         var gate: RelayGate.Verdict
         /// The entry of the active override. A new override ends the pauses of ``Restorations``.
         let override: RuleLedger.EntryID?
-        /// `false` if the state is only reached once, and people may then change it.
+        /// `true` if the state is restored after each change. Otherwise it is only reached once, and people may then
+        /// change it.
         var maintains: Bool = true
         /// The demands that wait for the relay's confirmation.
         var unconfirmed: [RuleLedger.EntryID] = []
@@ -164,7 +165,8 @@ struct RelayDrive: Sendable {
 
     // MARK: Steps
 
-    /// Call it at each step while another gateway switches the relay. Returns the end of an abandoned pursuit.
+    /// Stops pursuing a state, at each step while another gateway switches the relay. Returns the audit line of an
+    /// abandoned pursuit.
     ///
     /// - Parameter states: What peers show of the relay. There is none during a takeover.
     mutating func leaveToPeer(_ states: [RelayState], _ known: RelayKnowledge) -> RelayAudit? {
@@ -181,7 +183,7 @@ struct RelayDrive: Sendable {
         return end
     }
 
-    /// Call it at each step while this gateway switches the relay. Returns what must be done now.
+    /// Pursues the wanted state, at each step while this gateway switches the relay. Returns what must be done now.
     ///
     /// - Parameters:
     ///   - wanted: `nil` if nobody wants a state.
@@ -324,7 +326,8 @@ struct RelayDrive: Sendable {
         return (pursuit.isOn, pursuit.since)
     }
 
-    /// `false` while the relay must go off and nothing but itself is in the way, or while a peer may have stopped it.
+    /// `true` if the dead man's timer may be restarted. It may not while the relay must go off and nothing but itself
+    /// is in the way, or while a peer may have stopped it.
     var mayRenewTimer: Bool {
         let isStopping: Bool = pursuit?.isOn == false && pursuit?.hold == nil
         return !isStopping && !takeover.awaitsAnswer

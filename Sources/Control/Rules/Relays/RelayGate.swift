@@ -73,8 +73,8 @@ struct RelayGate {
         }
     }
 
-    /// A board whose cable returns often reaches a shared relay before its peers, and must not undo what they have
-    /// switched.
+    /// Returns `true` while the relay must wait for peers. A board whose cable returns often reaches a shared relay
+    /// before its peers, and must not undo what they have switched.
     private func expectsPeers(_ step: Step) -> Bool {
         guard relay.isShared, let time: Duration = known.reachableSince else { return false }
         return step.isolation.expectsPeers(afterReturnAt: time)

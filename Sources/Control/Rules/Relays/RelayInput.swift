@@ -5,12 +5,12 @@ package struct RelayInput: Hashable, Sendable {
     /// `control heating`, `alarm frost`, `requires` or `proof`.
     package let rule: String
     package let series: Series
-    /// `nil` if the series has no usable value.
+    /// The number that the rule compares; `nil` if the series has no usable value.
     package let value: Double?
     /// When the value was last known to hold, by this board's clock.
     package let time: UnixTime
 
-    /// For each relay. One alarm may be active for thousands of series.
+    /// The most inputs that are shown for a relay. One alarm may be active for thousands of series.
     static let limit = 16
 
     init(_ rule: String, _ observation: Observation, at stamp: Stamp) {

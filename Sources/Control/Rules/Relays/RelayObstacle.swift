@@ -4,11 +4,11 @@ enum RelayObstacle: Sendable {
     case noLink(String)
     case held(RelayHold)
     case noAnswer
-    /// It has answered with this level, which is not the wanted one.
+    /// The relay has answered with this level, which is not the wanted one.
     case reportsOtherLevel(isOn: Bool)
-    /// Its driver or its device has refused the state, for this reason.
+    /// The driver or the device has refused the state, for this reason.
     case refused(String)
-    /// It has lost the state, and gets it again after a pause.
+    /// The relay has lost the state, and gets it again after a pause.
     case switchedByOthers
     /// Several boards have a relay of that name, and the demand names none of them.
     case ambiguousName

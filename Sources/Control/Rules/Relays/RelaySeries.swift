@@ -22,7 +22,8 @@ package struct RelaySeries: Sendable {
         return series.metric == metric
     }
 
-    /// Older values do not count, so that the series resumes after the owner has renamed the device's metric.
+    /// Returns the devices that have recently sent a metric `switched` themselves. Older values do not count, so that
+    /// the series resumes after the owner has renamed the device's metric.
     static func devicesWithOwnMetric(in ring: RingSnapshot, _ step: Step) -> Set<DeviceID> {
         let own = ring.latest.filter {
             isOfDevice($0.value, in: $0.source.series)
@@ -31,7 +32,7 @@ package struct RelaySeries: Sendable {
         return Set(own.map(\.source.series.device))
     }
 
-    /// Call it while a peer switches the relay.
+    /// Forgets what was stored last. Call it while a peer switches the relay.
     mutating func leaveToPeer() {
         stored = nil
         confirmedAt = nil

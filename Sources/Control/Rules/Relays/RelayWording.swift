@@ -132,7 +132,7 @@ extension RelayState {
     /// `true` if its proof or a trip keeps it off.
     package var isStoppedByFailure: Bool { [proofPrefix, tripPrefix].contains { protection?.hasPrefix($0) == true } }
 
-    /// Why a protection keeps it off; `nil` if none does.
+    /// Why a protection keeps the relay off; `nil` if none does.
     package var protection: String? {
         reason.flatMap { $0.hasPrefix(protectionPrefix) ? String($0.dropFirst(protectionPrefix.count)) : nil }
     }

@@ -16,7 +16,7 @@ struct Restorations: Sendable {
 
     mutating func stateRestored(now: Duration) { restoredAt = now }
 
-    /// Call it while the relay has its state.
+    /// Resets the count once the relay has kept its state for long enough. Call it while the relay has that state.
     mutating func stateLasts(now: Duration) { if now - restoredAt > Self.calmTime { count = 0 } }
 
     func pause(before decision: RelayDecision, safeLevel: Bool) -> Duration {

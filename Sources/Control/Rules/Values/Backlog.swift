@@ -16,7 +16,7 @@ struct Backlog: Sendable {
         var violatedSince: Duration?
         /// `true` once the present violation has lasted long enough.
         var isBeyond = false
-        /// Since the last report.
+        /// The number of violations since the last report.
         var count = 0
         var last: AlarmChange.Measurement?
     }
@@ -114,7 +114,8 @@ struct Backlog: Sendable {
         return tracks.count - 1
     }
 
-    /// A pack that is sent again has nothing new.
+    /// Adds a reading to the history of its alarms. One that is not later than the newest is ignored, as when a pack is
+    /// sent again.
     private mutating func record(
         _ reading: Observation, in place: Int, where isHistory: (AlarmRule) -> Bool = { _ in true }
     ) {

@@ -13,9 +13,9 @@ struct CurrentValues: Sendable {
         fileprivate var undated: Observation?
         /// The last value before a restart or a lost connection, until the series has a current one again.
         fileprivate(set) var kept: Observation?
-        /// Until then a change may have been lost.
+        /// The time until which a change of the value may have been lost.
         fileprivate var doubtedAt: Duration?
-        /// When a broker has had this value as its retained one.
+        /// The value that a broker retains, and when that was seen.
         fileprivate var retained: (value: Value, at: Duration)?
         fileprivate(set) var health = SeriesHealth()
 
@@ -35,13 +35,13 @@ struct CurrentValues: Sendable {
         /// The dated value, with the last time at which it was known to hold.
         var current: Observation? { confirmation ?? dated }
 
-        /// Also one that may be old.
+        /// The newest observation, including one of unknown age.
         var newest: Observation? {
             guard let current, let undated else { return current ?? undated }
             return undated.time > current.time ? undated : current
         }
 
-        /// What a peer needs to have the same current value.
+        /// The observations that a peer needs to have the same current value.
         var forPeers: [Observation] { [dated, confirmation].compactMap(\.self) }
 
         fileprivate mutating func observe(_ observation: Observation) {
@@ -66,11 +66,11 @@ struct CurrentValues: Sendable {
 
     /// Times of other gateways are late by the time that a message takes. Smaller differences mean the same reading.
     static let tolerance = Duration.milliseconds(200)
-    /// Of boards with a series of one name.
+    /// The most boards that may have a series of the same name.
     private static let boardLimit = 16
 
-    /// By `DEVICE/METRIC`, so that a rule outlives a change of the unit. There is an entry for each board that has the
-    /// series.
+    /// The entries by `DEVICE/METRIC`, so that a rule outlives a change of the unit. There is one for each board that
+    /// has the series.
     private var entries: [String: [Entry]] = [:]
     /// The keys of ``entries`` by device, so that a will or a sign of life needs no search.
     private var names: [DeviceID: [String]] = [:]
@@ -104,7 +104,7 @@ struct CurrentValues: Sendable {
             }
     }
 
-    /// Ascending by name.
+    /// All entries, in ascending order of their names.
     var all: [Entry] { entries.sorted { $0.key < $1.key }.flatMap(\.value) }
 
     func all(where isIncluded: (Entry) -> Bool) -> [Entry] {
@@ -138,7 +138,8 @@ struct CurrentValues: Sendable {
         return entry.undated.flatMap { $0.time > kept.time ? $0.value : nil } ?? kept.comparedValue
     }
 
-    /// `nil` once the series has had a value of its own.
+    /// Returns the last value of the series that this one has replaced in an edit; `nil` once it has had a value of its
+    /// own.
     func inheritedValue(of name: String, since oldest: Duration) -> Value? {
         guard self[name].isEmpty, let last = inherited[name], last.time >= oldest else { return nil }
         return last.comparedValue
@@ -152,7 +153,7 @@ struct CurrentValues: Sendable {
 
     mutating func keep(_ value: Observation?, of source: SiteSeries) { change(source) { $0.kept = value } }
 
-    /// `false` if the table has this observation already, or a later one.
+    /// Returns `true` unless the table has this observation already, or a later one.
     func isNews(_ observation: Observation) -> Bool {
         guard !observation.kind.isConfirmation, let known = self[observation.source]?.dated else { return true }
         return observation.time > known.time + Self.tolerance

@@ -40,7 +40,7 @@ enum Input {
 }
 
 extension SiteSeries {
-    /// `nil` unless the text is `DEVICE/METRIC`.
+    /// Parses `DEVICE/METRIC`; `nil` for any other text.
     init?(description text: String, board: String?) {
         guard let slash = text.lastIndex(of: "/"), let device = DeviceID(validating: String(text[..<slash])) else {
             return nil

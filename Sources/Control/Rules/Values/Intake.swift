@@ -6,7 +6,7 @@ struct Intake: Sendable {
     private static let recallTime = Duration.seconds(60)
 
     private var backlog = Backlog()
-    /// `nil` before the first tick.
+    /// The detector of suspensions; `nil` before the first tick.
     private var detector: SuspensionDetector?
     /// Messages wait in the socket while a process is suspended, and then get the time of its return. Those of this
     /// time may be old.
@@ -26,7 +26,8 @@ struct Intake: Sendable {
     /// `true` while the ring may get readings from before the start.
     func isRecalling(now: Duration) -> Bool { now < recallsUntil }
 
-    /// `isCurrent` is `false` for a reading that is history, or may turn out to be.
+    /// Makes an observation of a stored reading. `isCurrent` is `false` for a reading that is history, or may turn out
+    /// to be.
     mutating func admit(_ reading: Reading, of source: SiteSeries, now: Duration) -> (
         observation: Observation, isCurrent: Bool
     ) {

@@ -28,9 +28,9 @@ struct Interests: Sendable {
     struct Match: Sendable {
         /// `DEVICE/METRIC`.
         let name: String
-        /// Of this gateway's alarms and derived series.
+        /// The duties of this gateway's alarms and derived series that read the series.
         let duties: [DutyID]
-        /// For each of its controls that has the series, an id like that of a duty.
+        /// The ``ControlRule/id`` of each control of this gateway that reads the series.
         let controls: [DutyID]
         /// `true` if a control or a protection of this gateway reads it.
         let concernsRelays: Bool
@@ -40,7 +40,7 @@ struct Interests: Sendable {
         let isThinned: Bool
     }
 
-    /// More than the alarms, controls and inputs of a gateway.
+    /// The most interests that a peer may announce. No gateway has so many alarms, controls and inputs.
     static let limit = 1 << 14
 
     private(set) var own: [Interest] = []
@@ -59,8 +59,8 @@ struct Interests: Sendable {
         matches = [:]
     }
 
-    /// They are kept while the peer is away, so that it can learn the values when it returns. Returns `true` if they
-    /// have changed.
+    /// Sets the interests of a peer, and returns `true` if they have changed. They are kept while the peer is away, so
+    /// that it can learn the values when it returns.
     mutating func set(_ interests: [Interest], of peer: String, knownPeers: [String]) -> Bool {
         guard ofPeers.updateValue(interests, forKey: peer) != interests else { return false }
         ofPeers = ofPeers.filter { $0.key == peer || knownPeers.contains($0.key) }

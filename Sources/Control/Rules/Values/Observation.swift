@@ -58,7 +58,7 @@ struct Observation: Sendable {
 
     var source: SiteSeries
     let value: Value
-    /// On the clock of the engine's `now`.
+    /// The time at which the value held, since the boot of this board.
     var time: Duration
     var kind = Kind.sent
     var origin = Origin.thisGateway
@@ -68,12 +68,12 @@ struct Observation: Sendable {
     var actual: Double?
 
     var series: Series { source.series }
-    /// `nil` after the end of the value.
+    /// The value; `nil` after its end.
     var unendedValue: Value? { kind == .ended ? nil : value }
     /// The value that limits are compared with; `nil` after its end. Windows and derived series use the stored one.
     var comparedValue: Value? { kind == .ended ? nil : actual.map(Value.number) ?? value }
     var asEnd: Observation { Observation(source: source, value: value, time: time, kind: .ended) }
-    /// `nil` for a text, and after the end of a value.
+    /// The value as a number; `nil` for a text, and after its end.
     var number: Double? { unendedValue?.asNumber }
 }
 
@@ -120,7 +120,8 @@ extension Stamp {
     /// The clock of all rules.
     var sinceBoot: Duration { .microseconds(uptime.rawValue) }
 
-    /// Never in the future, whatever another gateway's clock says.
+    /// Converts a wall time to the clock of the rules. The result is never in the future, whatever another gateway's
+    /// clock says.
     func sinceBoot(at time: UnixTime) -> Duration {
         sinceBoot - .milliseconds(min(max(0, wall.rawValue &- time.rawValue), 1 << 38))
     }

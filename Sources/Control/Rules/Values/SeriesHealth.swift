@@ -18,7 +18,7 @@ struct SeriesHealth: Sendable {
     private static let erraticCount = 3
     private static let calmTime = Duration.seconds(600)
 
-    /// `nil` if it has had none since this gateway started.
+    /// When the series has last had a usable value; `nil` if it has had none since this gateway started.
     private(set) var usableAt: Duration?
     private(set) var loss: Loss?
     private var content = Content.unknown

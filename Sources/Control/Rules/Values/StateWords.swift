@@ -24,12 +24,13 @@ extension AlarmRule {
         }
     }
 
-    /// `false` for `below = 0`, which is a frost alarm that no word may end.
+    /// `true` if the limits lie between the states 0 and 1. That is not so for `below = 0`, a frost alarm that no word
+    /// may end.
     private var separatesStates: Bool { isViolated(by: 0, isActive: false) != isViolated(by: 1, isActive: false) }
 }
 
 extension Comparison {
-    /// `false` for a text that it cannot compare.
+    /// Returns `true` unless the value is a text that this condition cannot compare.
     package func accepts(_ value: Value) -> Bool {
         value.number(comparedWith: [threshold.value(in: [:])].compactMap(\.self)) != nil
     }

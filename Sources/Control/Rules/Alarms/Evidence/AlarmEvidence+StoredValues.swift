@@ -41,8 +41,8 @@ extension AlarmEvidence {
         adopt(number, measuredAt: newest.hasKnownAge ? newest.time : step.now, by: rule, step)
     }
 
-    /// A retained value within the limits shows that the ring's value is outdated. Its age is unknown, so it changes
-    /// nothing once there is a later reading.
+    /// Records that the ring's value is outdated if a broker retains one within the limits. The age of a retained value
+    /// is unknown, so it changes nothing once there is a later reading.
     mutating func noteRetained(_ retained: Value, by rule: AlarmRule, _ step: Step) {
         guard case .inRing = stored, rule.window == nil, hold.start != nil,
             let number: Double = rule.number(of: retained),

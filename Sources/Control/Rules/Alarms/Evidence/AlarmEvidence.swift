@@ -28,7 +28,7 @@ struct AlarmEvidence: Sendable {
     enum StoredValue: Sendable {
         /// The ring had it when the alarm was added.
         case inRing(hasKnownAge: Bool)
-        /// It has arrived too late, or a later reading is about to replace it.
+        /// The reading has arrived too late, or a later one is about to replace it.
         case history
         /// A broker retains it. It may be the sensor's last message, or an old one after a rollback.
         case retained
@@ -46,7 +46,7 @@ struct AlarmEvidence: Sendable {
     var deafTime = Duration.zero
     /// The value that is compared, which may be that of a window.
     var value: Double?
-    /// When that value was measured.
+    /// The time at which the compared value was measured.
     var valueAt: Duration = .zero
     /// Where the value comes from; `nil` once a live reading has replaced or confirmed it.
     var stored: StoredValue?
@@ -62,7 +62,7 @@ struct AlarmEvidence: Sendable {
     private var interval: Duration?
     /// `true` if the alarm was beyond its limit when the sensor fell silent.
     var wasBeyondLimit = false
-    /// `nil` until the rule's window has a reading.
+    /// The sliding window; `nil` if the rule has none, or until it has a reading.
     var window: AlarmWindow?
     /// The last number that the window has got live.
     var windowInput: Double?

@@ -6,10 +6,10 @@ struct AlarmWindow: Sendable {
     private let rule: AlarmRule
     private let meaning: SeriesMeaning
     private var corrections: [Correction] = []
-    /// In Unix milliseconds.
+    /// The time at which the board has booted, in Unix milliseconds.
     private var bootTime: Int64 = 0
     private var counted: Window = Window()
-    /// It begins with the first reading.
+    /// The window of an aggregate that follows values through time. It begins with the first reading.
     private var timed: TimedWindow?
     /// The last result of an aggregate that changes only with a reading.
     private(set) var result: Double?
@@ -20,7 +20,7 @@ struct AlarmWindow: Sendable {
         followCorrections(of: source, step)
     }
 
-    /// An edit of a meter's `scale` or `offset` is no increase.
+    /// Gives the window the corrections of its series, so that an edit of a meter's `scale` or `offset` is no increase.
     mutating func followCorrections(of source: SiteSeries, _ step: Step) {
         guard rule.aggregate == .increase else { return }
         bootTime = step.stamp.wall.rawValue - step.stamp.sinceBoot.nanoseconds / 1_000_000

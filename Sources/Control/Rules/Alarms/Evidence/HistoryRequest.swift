@@ -57,7 +57,7 @@ package struct HistoryRequest: Sendable {
         since = stamp.wall.earlier(by: span)
     }
 
-    /// Only so many of the newest readings are wanted; `nil` for all.
+    /// The number of newest readings that are wanted; `nil` for all.
     package var limit: Int? { if case .rhythm = purpose { Self.rhythmReadings } else { nil } }
 
     /// `true` if the last reading before ``since`` is wanted too, as the value with which the window begins. A

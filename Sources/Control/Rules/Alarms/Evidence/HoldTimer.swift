@@ -33,7 +33,7 @@ struct HoldTimer: Sendable {
         self.uncounted = max(uncounted, .zero)
     }
 
-    /// A reading is beyond the limit.
+    /// Records a reading beyond the limit. The timer starts, or its gaps count from now on.
     mutating func confirm(at time: Duration) { start = (start ?? time) - exchange(&uncounted, with: .zero) }
 
     mutating func stop() {
@@ -41,7 +41,7 @@ struct HoldTimer: Sendable {
         uncounted = .zero
     }
 
-    /// Another gateway has counted the same violation since this time.
+    /// Moves the start back, because another gateway has counted the same violation since that earlier time.
     mutating func extend(to earlier: Duration) {
         guard let start, earlier < start else { return }
         uncounted = max(uncounted - (start - earlier), .zero)
@@ -52,7 +52,8 @@ struct HoldTimer: Sendable {
         if gap?.cause != .noValue { gap = (cause, gap?.since ?? time) }
     }
 
-    /// A reading from before the end of the value does not end that gap. It has waited for its commit.
+    /// Ends the gap with a reading of this time. A reading from before the end of the value ends nothing, as it has
+    /// only waited for its commit.
     mutating func endGap(at time: Duration) {
         guard let gap, time >= gap.since || gap.cause == .outOfReach else { return }
         self.gap = nil

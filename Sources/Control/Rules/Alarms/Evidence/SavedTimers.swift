@@ -13,7 +13,7 @@ struct SavedTimer: Sendable {
         duty == other.duty && subject == other.subject && abs(elapsed.inSeconds - other.elapsed.inSeconds) < 1
     }
 
-    /// Earlier versions end their data before such a list.
+    /// Reads a list of timers. The list is empty if the data ends here, as that of earlier versions does.
     fileprivate static func list(from reader: inout ByteReader) throws -> [SavedTimer] {
         guard !reader.isAtEnd else { return [] }
         return try reader.list(limit: AlarmRule.alarmLimit, "timers") {

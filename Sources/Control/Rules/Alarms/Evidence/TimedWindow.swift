@@ -21,10 +21,10 @@ struct TimedWindow: Sendable {
     private let threshold: Double
     private let length: Double
     private let longestHold: Double
-    /// From this time on, it has watched the values.
+    /// The time from which the window has watched the values.
     private var since: Double
     private var steps: [Step] = []
-    /// All time before it is in the steps.
+    /// The time up to which ``steps`` include the values.
     private var position: Double
     private var last: (value: Double, holdsUntil: Double)?
     private var counter: CounterFilter?
@@ -90,7 +90,8 @@ struct TimedWindow: Sendable {
         if let last, last.holdsUntil > position { self.last = (last.value, position + longestHold) }
     }
 
-    /// `isWhole` is `false` while it has watched for less than its length. A sum may then be too small.
+    /// Returns the aggregate of the window that ends at this time; `nil` if too little is known. `isWhole` is `false`
+    /// while the window has watched for less than its length. A sum may then be too small.
     mutating func result(at time: Duration) -> (value: Double, isWhole: Bool)? {
         advance(to: time.inSeconds)
         var counter = counter

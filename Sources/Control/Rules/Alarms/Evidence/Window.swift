@@ -11,8 +11,8 @@ struct Window: Sendable {
 
     private var steps: [Step] = []
 
-    /// `nil` for a change while the values cover less than half of the window, and for the aggregates of a
-    /// ``TimedWindow``.
+    /// Adds a value, and returns the aggregate. Returns `nil` for a change while the values cover less than half of the
+    /// window, and for the aggregates of a ``TimedWindow``.
     mutating func add(_ value: Double, at time: Duration, length: Duration, _ aggregate: AlarmRule.Aggregate) -> Double?
     {
         if steps.last.map({ time - $0.start >= length / 20 }) ?? true { steps.append(Step(start: time, first: value)) }

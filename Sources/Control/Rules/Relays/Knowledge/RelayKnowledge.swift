@@ -249,8 +249,8 @@ struct RelayKnowledge: Sendable {
 
     // MARK: Steps
 
-    /// Call it before all news of the relay. During a suspension of the process, a peer or the dead man's timer may
-    /// have switched the relay, and its report may still wait in a socket.
+    /// Checks whether the process was suspended. Call it before all news of the relay. During a suspension, a peer or
+    /// the dead man's timer may have switched the relay, and its report may still wait in a socket.
     mutating func noticeSuspension(now: Duration) {
         let hasResumed: Bool = suspensions.step(now: now) != nil
         guard hasResumed, relay.isShared || relay.protections.deadManTimer != nil else { return }
@@ -258,7 +258,7 @@ struct RelayKnowledge: Sendable {
         markLevelUnknown(now: now)
     }
 
-    /// Call it at each step while a peer switches the relay.
+    /// Adopts what peers know of the relay. Call it at each step while a peer switches it.
     ///
     /// - Parameter states: What peers show of the relay. There is none during a takeover.
     mutating func followPeers(_ states: [RelayState], _ step: Step) {
@@ -276,7 +276,7 @@ struct RelayKnowledge: Sendable {
         }
     }
 
-    /// A peer's level ends a gap only if the ledger has the record of its time too.
+    /// Adopts the level that a peer reports. That ends a gap only if the ledger has the record of its time too.
     private mutating func adoptLevelOfPeer(_ isOn: Bool, _ step: Step) {
         guard !step.records(isOn ? .started : .stopped, of: relay).isEmpty else { return }
         watchedAt = step.now
@@ -287,7 +287,8 @@ struct RelayKnowledge: Sendable {
         if isOn { lastOnAt = step.now }
     }
 
-    /// Call it at each step while this gateway switches the relay.
+    /// Brings the record up to date with the time and the ledger. Call it at each step while this gateway switches the
+    /// relay.
     mutating func update(_ step: inout Step) {
         noticeSuspension(now: step.now)
         // A relay that has answered neither an `off` nor a question may be off by now.
