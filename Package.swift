@@ -24,6 +24,9 @@ let inlinable: [SwiftSetting] = [.unsafeFlags(["-enable-default-cmo"], .when(con
 /// long.
 let optimized = SwiftSetting.unsafeFlags(["-O"], .when(configuration: .debug))
 
+/// Keeps the assertions of a debug build, which ``optimized`` would remove.
+let asserting: SwiftSetting = .unsafeFlags(["-assert-config", "Debug"], .when(configuration: .debug))
+
 /// For the codecs and the state machines.
 let fast: [SwiftSetting] = [optimized] + inlinable
 
@@ -571,7 +574,7 @@ case let names:
 
 // Only their simulator needs the rules optimized, which takes much longer than all of their own tests.
 if package.targets.contains(where: { $0.name == "Simulator" }) {
-    targetsByName["Rules"]?.swiftSettings?.append(optimized)
+    targetsByName["Rules"]?.swiftSettings? += [optimized, asserting]
 }
 
 // Module names are global in a program, so ours must not be those that a user of the libraries may choose. Each
