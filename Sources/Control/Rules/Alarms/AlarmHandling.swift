@@ -125,13 +125,14 @@ enum AlarmHandling {
             guard !alarm.notifierNames.contains(notifier.name), !alarm.notifiers.contains(notifier.duty) else {
                 continue
             }
-            let text = "sent \(alarm.metric) to the added notifier \(notifier.name)"
-            // A full history may have lost that line.
-            let events = step.index.events
-            guard events.count < historyLimit || events[0].entry.id < entry.id,
-                !events.contains(where: { $0.entry.id > entry.id && $0.content.text == text })
-            else { continue }
-            step.record("escalated", alarm: alarm.name, series: alarm.key.subject, text: text)
+            let line: AlarmEvent = AlarmEvent(
+                state: "escalated", alarm: alarm.name, series: alarm.key.subject,
+                text: "sent \(alarm.metric) to the added notifier \(notifier.name)")
+            let events: [LedgerIndex.Item<AlarmEvent>] = step.index.events
+            let mayHaveLostLine: Bool = events.count >= historyLimit && events[0].entry.id >= entry.id
+            let isRecorded: Bool = events.contains { $0.entry.id > entry.id && $0.content == line }
+            guard !mayHaveLostLine, !isRecorded else { continue }
+            step.add(.event(line))
             // It inherits what waits for a removed notifier.
             let isInherited = step.index.pending.contains { _, waiting in
                 waiting.alarm == alarm.key
