@@ -2,7 +2,9 @@
 
 extension PlantScenario {
     /// In each, something unrelated happens while an alarm or a fault is on its way to the phone.
-    static let unrelatedEvents: [PlantScenario] = [openHatch, thirdFailure, restartedHold, quietYard, frozenRun]
+    static let unrelatedEvents: [PlantScenario] = [
+        openHatch, thirdFailure, restartedHold, quietYard, lostResumption, frozenRun,
+    ]
 
     /// The hatch is used twice and left open. Then the pump's relay loses its power.
     static var openHatch: PlantScenario {
@@ -62,6 +64,18 @@ extension PlantScenario {
         scenario.limitsMessages = false
         scenario.add(.set(Yard.orchard, 1))
         scenario.wait(700)
+        return scenario
+    }
+
+    /// The orchard's sensor returns during a frost, at the moment when the board that gets its reading loses power.
+    private static var lostResumption: PlantScenario {
+        var scenario: PlantScenario = PlantScenario("lost-resumption", boards: 3)
+        scenario.yard = .withoutSleeps
+        scenario.limitsMessages = false
+        scenario.wait(241)
+        scenario.add(.set(Yard.orchard, 1))
+        scenario.wait(159)
+        scenario.during(.board(2, .powerCut)) { $0.wait(60) }
         return scenario
     }
 }

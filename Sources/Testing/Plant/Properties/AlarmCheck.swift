@@ -34,6 +34,8 @@ struct AlarmCheck: Sendable {
     /// The readings beyond the limit since the last one within it.
     private struct Violation: Sendable {
         var first: Receipt
+        /// The reading that has ended the last gap. A gateway that lacks it cannot count that gap.
+        var resumption: Receipt?
         /// The time that counts towards the hold.
         var counted: Duration = .zero
         /// The part of ``counted`` that all cards have.
@@ -79,7 +81,10 @@ struct AlarmCheck: Sendable {
         }
         violatedSince = violatedSince ?? plant.now
         var lasting: Violation = violation ?? Violation(first: Receipt(in: plant))
-        lasting.counted += lasting.gap.take() ?? .zero
+        if let gap: Duration = lasting.gap.take() {
+            lasting.counted += gap
+            lasting.resumption = Receipt(in: plant)
+        }
         violation = lasting
     }
 
@@ -113,7 +118,8 @@ struct AlarmCheck: Sendable {
     private mutating func countHold(_ elapsed: Duration, in plant: Plant, _ verdicts: inout Verdicts) {
         guard var lasting: Violation = violation.take() else { return }
         lasting.first.advance(by: elapsed, in: plant)
-        guard lasting.first.isBinding else {
+        lasting.resumption?.advance(by: elapsed, in: plant)
+        guard lasting.first.isBinding, lasting.resumption?.isBinding != false else {
             return verdicts.excuse(.lateAlarm, "no running gateway has had a way to store the reading")
         }
         if plant.steadyBoards.isEmpty {
