@@ -30,6 +30,7 @@ struct Isolation: Sendable {
     /// When this board has lost its peers, if it is cut off; otherwise `nil`.
     let cutOffSince: Duration?
     /// The last time at which this gateway could not listen: its start, a suspension, or the end of an isolation.
+    /// Faults are recorded regardless, but the notification of a silence or of an end waits for some time after it.
     let lastDeafAt: Duration?
     /// The last time at which any peer has vanished; `nil` if none has.
     let lastPeerLossAt: Duration?

@@ -13,9 +13,9 @@ import Model
 ///
 /// | verdict | event | next |
 /// |---|---|---|
-/// | connected | no peer of the site is present | alone |
-/// | alone | a fault check finds that it hears nothing, and that a device or the virtual IP has vanished | cut off |
-/// | cut off | a fault check finds that a device has answered | alone |
+/// | connected | no peer of the site is present | undecided |
+/// | undecided | a fault check finds that it hears nothing, and that a device or the virtual IP has vanished | cut off |
+/// | cut off | a fault check finds that a device has answered | undecided |
 /// | any | a peer is present | connected |
 struct IsolationDetector: Sendable {
     /// The transitions of one step. ``ProvisionalEntries`` acts on them.
@@ -39,7 +39,7 @@ struct IsolationDetector: Sendable {
 
     private enum Verdict {
         case connected
-        case alone(since: Duration)
+        case undecided(since: Duration)
         case cutOff(since: Duration)
     }
 
@@ -51,7 +51,7 @@ struct IsolationDetector: Sendable {
     private var contact: Contact = .withPeers
     private var verdict: Verdict = .connected
     private var suspensions: SuspensionDetector = SuspensionDetector()
-    private var presentPeers: [String] = []
+    private var peersOfLastStep: [String] = []
     /// `true` if the board may have been isolated in the last step.
     private var wasSuspected: Bool = false
     /// Until this time the gateway reads the messages that have waited during a suspension.
@@ -100,7 +100,7 @@ struct IsolationDetector: Sendable {
         updateContact(hasPeers: hasInformedPeer || !needsPeers, now: now)
         let peers: [String] = duties.presentPeers
         if needsPeers, peers.isEmpty {
-            if case .connected = verdict { verdict = .alone(since: now) }
+            if case .connected = verdict { verdict = .undecided(since: now) }
             wasSuspected = isolation(at: now).mayBeIsolated && !duties.isLearning
         } else {
             change.hasIsolationEnded = isolation(at: now).isCutOff || wasSuspected
@@ -108,9 +108,9 @@ struct IsolationDetector: Sendable {
             wasSuspected = false
         }
         if change.hasResumed || change.hasIsolationEnded { lastDeafAt = now }
-        change.hasFirstPeer = presentPeers.isEmpty && !peers.isEmpty
-        if !presentPeers.allSatisfy(peers.contains) { lastPeerLossAt = now }
-        presentPeers = peers
+        change.hasFirstPeer = peersOfLastStep.isEmpty && !peers.isEmpty
+        if !peersOfLastStep.allSatisfy(peers.contains) { lastPeerLossAt = now }
+        peersOfLastStep = peers
         return change
     }
 
@@ -169,13 +169,13 @@ struct IsolationDetector: Sendable {
     ///   virtual IP has vanished with them.
     mutating func updateVerdict(now: Duration, hasLostNetwork: (Duration) -> Bool) -> Change {
         switch verdict {
-        case .alone(let since) where isolation(at: now).hearsNothing && hasLostNetwork(since):
+        case .undecided(let since) where isolation(at: now).hearsNothing && hasLostNetwork(since):
             verdict = .cutOff(since: since)
         case .cutOff(let since) where lastDeviceAnswerAt > since:
-            verdict = .alone(since: since)
+            verdict = .undecided(since: since)
             lastDeafAt = now
             return Change(hasIsolationEnded: true)
-        case .connected, .alone, .cutOff: break
+        case .connected, .undecided, .cutOff: break
         }
         return Change()
     }

@@ -1,8 +1,8 @@
 import Model
 
 // The released record of a fault has four strings: a code, a subject, a place and a sentence. Gateways of all versions
-// share these records, so the record cannot grow. This file translates it, and is the only code that reads anything back
-// from a sentence.
+// share these records, so the record cannot grow. This file translates it, and reads from the sentence what the record
+// has no field for: the incident, and the equipment of a fault that was not traced.
 
 // Earlier versions compare the place, and never show it. For them it is the fault's gateway. A failure adds lines to it:
 // its kind, name and board, its two times in milliseconds, and the sum of its flags.

@@ -23,7 +23,8 @@ struct LastNotifications: Sendable {
     /// For each notifier, the message that this gateway is delivering.
     private var attempts: [DutyID: Attempt] = [:]
 
-    /// Returns `true` if this gateway has tried to report that it is cut off, without success so far.
+    /// Returns `true` if this gateway has tried to report that it is cut off, without success so far. The notifier
+    /// then gets no faults until the board is in touch again.
     static func hasFailedCutOffReport(_ notifier: DutyID, _ index: LedgerIndex) -> Bool {
         index.pending.contains { _, waiting in
             guard waiting.notifier == notifier, waiting.saysActive, waiting.faults.contains(where: \.isCutOff) else {

@@ -77,35 +77,55 @@ struct ControlRun {
         entries.last { $0.content.state == .resting } ?? entries.first
     }
 
+    /// Corrects the length of a running entry, as only the time in which its relay was on counts towards `max_on`.
     private mutating func recount(
         _ entry: RuleLedger.Entry, _ content: ControlPhase, at position: RelayPosition, _ step: Step
     ) {
-        let seen = step.now - (step.ledger.arrival(of: entry.id) ?? step.now)
-        let gap = max(.zero, elapsed - step.ledger.watchedAge(of: entry.id, now: step.now))
-        let offTime =
-            (position.past == .wasOff ? gap : .zero) + min(seen, position.offSince.map { step.now - $0 } ?? .zero)
-        let unheard = relay.isShared ? step.now - step.isolation.heardUntil : .zero
-        let isOverrun = phase?.state == .resting
-        if offTime > Self.tolerance {
-            count = .corrected
-            elapsed -= offTime
-            phase = content.advanced(by: elapsed, under: rule)
-            guard phase?.state == .running else { return }
-            phase?.state = .interrupted
-            phase?.used += elapsed
-            phase = phase?.advanced(by: offTime, under: rule)
+        let timeSinceArrival: Duration = step.now - (step.ledger.arrival(of: entry.id) ?? step.now)
+        let unwatchedTime: Duration = max(.zero, elapsed - step.ledger.watchedAge(of: entry.id, now: step.now))
+        let offTimeBeforeStart: Duration = position.past == .wasOff ? unwatchedTime : .zero
+        let offTimeSince: Duration = min(timeSinceArrival, position.offSince.map { step.now - $0 } ?? .zero)
+        if offTimeBeforeStart + offTimeSince > Self.tolerance {
+            subtract(offTime: offTimeBeforeStart + offTimeSince, from: content)
         } else {
-            let offline = isOverrun ? position.lostAt.map { step.now - $0 } : nil
-            let isAwaited =
-                position.past == .notKnownYet && gap > Self.tolerance && (seen < Self.longestWait || offline != nil)
-            unheardTime = min(unheard, elapsed)
-            elapsed = max(.zero, elapsed - max(unheard, offline ?? .zero, isAwaited ? gap + seen : .zero))
-            phase = content.advanced(by: elapsed, under: rule)
-            guard phase?.state == .running else { return }
-            isOverrunUnproven = isOverrun
-            if isOverrun { count = .unheard }
-            if isAwaited || offline != nil { count = .awaitingReport }
+            discountUncertainTime(
+                of: content, at: position, timeSinceArrival: timeSinceArrival, unwatchedTime: unwatchedTime, step)
         }
+    }
+
+    /// Interrupts the run at the time since which its relay is known to have been off.
+    private mutating func subtract(offTime: Duration, from content: ControlPhase) {
+        count = .corrected
+        elapsed -= offTime
+        phase = content.advanced(by: elapsed, under: rule)
+        guard phase?.state == .running else { return }
+        phase?.state = .interrupted
+        phase?.used += elapsed
+        phase = phase?.advanced(by: offTime, under: rule)
+    }
+
+    /// Leaves out the time in which the relay may or may not have been on, so that it causes no rest.
+    ///
+    /// - Parameters:
+    ///   - timeSinceArrival: For how long this process has had the entry.
+    ///   - unwatchedTime: The part of the entry's age in which no gateway was running.
+    private mutating func discountUncertainTime(
+        of content: ControlPhase, at position: RelayPosition, timeSinceArrival: Duration, unwatchedTime: Duration,
+        _ step: Step
+    ) {
+        let isOverrun: Bool = phase?.state == .resting
+        let unheard: Duration = relay.isShared ? step.now - step.isolation.heardUntil : .zero
+        let offline: Duration? = isOverrun ? position.lostAt.map { step.now - $0 } : nil
+        let mayStillReport: Bool = timeSinceArrival < Self.longestWait || offline != nil
+        let isAwaited: Bool = position.past == .notKnownYet && unwatchedTime > Self.tolerance && mayStillReport
+        let unreported: Duration = isAwaited ? unwatchedTime + timeSinceArrival : .zero
+        unheardTime = min(unheard, elapsed)
+        elapsed = max(.zero, elapsed - max(unheard, offline ?? .zero, unreported))
+        phase = content.advanced(by: elapsed, under: rule)
+        guard phase?.state == .running else { return }
+        isOverrunUnproven = isOverrun
+        if isOverrun { count = .unheard }
+        if isAwaited || offline != nil { count = .awaitingReport }
     }
 
     var wish: Wish {

@@ -29,7 +29,8 @@ struct CurrentValues: Sendable {
             guard let time = [newest.origin == .ring ? nil : newest.time, retainedAt].compactMap(\.self).max() else {
                 return nil
             }
-            return doubtedAt.map { $0 < time } != false ? newest : nil
+            let isAfterLastDoubt: Bool = doubtedAt.map { $0 < time } ?? true
+            return isAfterLastDoubt ? newest : nil
         }
 
         /// The dated value, with the last time at which it was known to hold.
