@@ -110,6 +110,16 @@ package struct RuleSet: Sendable {
         }
     }
 
+    /// Returns for how long a run may stay in this phase; `nil` if its control has no such limit.
+    func limit(of phase: ControlPhase) -> Duration? {
+        let rule: ControlRule? = controls.first { $0.name == phase.control }
+        switch phase.state {
+        case .running: return rule?.longestRun
+        case .resting: return rule?.rest
+        case .interrupted: return nil
+        }
+    }
+
     /// Returns the notifier with this duty; `nil` if this gateway does not have it.
     func notifier(_ duty: DutyID) -> Notifier? { notifiers.first { $0.duty == duty } }
 

@@ -144,12 +144,12 @@ package struct RuleEngine: Sendable {
 
     /// The earliest time at which something can change without an event; `nil` for never.
     private func deadline(after step: Step) -> Duration? {
-        // The timers of relays and of the exchange with peers are checked at each tick.
-        let needsEachTick =
-            !relays.all.isEmpty || !step.duties.knownPeers.isEmpty || !step.isInformed
-            || ledger.index.hasTimedEntries
-            || intake.hasOpenBurst || saving.durableRevision != ledger.revision
-        return needsEachTick ? step.now : alarms.deadline.orEarlier(derivation.deadline)
+        let hasLostPeers: Bool = step.duties.presentPeers.isEmpty && !step.duties.knownPeers.isEmpty
+        let waitsForPeers: Bool = hasLostPeers || !step.isInformed || exchange.isThrottled(now: step.now)
+        let waitsForDisk: Bool = saving.durableRevision != ledger.revision
+        // These states have many timers, and are not worth a deadline for each.
+        if waitsForPeers || waitsForDisk || ledger.index.hasTimedEntries || intake.hasOpenBurst { return step.now }
+        return alarms.deadline.orEarlier(derivation.deadline).orEarlier(relays.deadline(values, step))
     }
 
     func siteTime(_ stamp: Stamp) -> Stamp { rules.isSite ? clock.corrected(stamp) : stamp }
@@ -292,14 +292,7 @@ package struct RuleEngine: Sendable {
     /// The shortest of the limits that are running out; `nil` if there is none.
     var shortestLimit: Duration? {
         let index = ledger.index
-        let runs: [Duration] = index.phases.compactMap { _, phase in
-            let rule: ControlRule? = rules.controls.first { $0.name == phase.control }
-            switch phase.state {
-            case .running: return rule?.longestRun
-            case .resting: return rule?.rest
-            case .interrupted: return nil
-            }
-        }
+        let runs: [Duration] = index.phases.compactMap { rules.limit(of: $0.content) }
         return (runs + index.overrides.map(\.content.length) + index.silences.map(\.content.length)).min()
     }
 

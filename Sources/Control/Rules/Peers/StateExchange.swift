@@ -71,12 +71,15 @@ struct StateExchange: Sendable {
         peers[index].needsValues = true
     }
 
+    /// Returns `true` while the state must wait, as the last one has used up the rate.
+    func isThrottled(now: Duration) -> Bool { busyUntil - now >= .milliseconds(250) }
+
     /// The peers that get the state now.
     mutating func takeDue(now: Duration) -> [Recipient] {
         if schedule.beginRoundIfDue(now: now) {
             for index in peers.indices { peers[index].needsValues = true }
         }
-        guard busyUntil - now < .milliseconds(250) else { return [] }
+        guard !isThrottled(now: now) else { return [] }
         let names = schedule.takeDue()
         var due: [Recipient] = []
         for index in peers.indices where names.contains(peers[index].name) {

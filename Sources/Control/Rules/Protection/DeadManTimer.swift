@@ -61,10 +61,20 @@ struct DeadManTimer: Sendable {
     /// Returns `true` once after the timer has switched the relay off.
     mutating func takeExpiry() -> Bool { exchange(&hasExpired, with: false) }
 
+    /// Returns when the next renewal is due; `nil` if the relay is not on, or has no timer.
+    func deadline(_ known: RelayKnowledge, now: Duration) -> Duration? {
+        guard known.level == true, let length: Duration = length(for: known.relay, now: now) else { return nil }
+        return renewedAt.map { $0 + length / Self.renewalsPerPeriod } ?? now
+    }
+
+    /// Returns the shortest timer that may be running in the device.
+    private func length(for relay: Relay, now: Duration) -> Duration? {
+        relay.protections.deadManTimer.orEarlier(former.flatMap { now < $0.until ? $0.length : nil })
+    }
+
     /// Returns the message that is due. Call it only while the relay may stay on.
     mutating func step(_ known: RelayKnowledge, now: Duration) -> Action? {
-        let formerLength: Duration? = former.flatMap { now < $0.until ? $0.length : nil }
-        guard let length: Duration = known.relay.protections.deadManTimer.orEarlier(formerLength) else { return nil }
+        guard let length: Duration = length(for: known.relay, now: now) else { return nil }
         let isStopping: Bool = known.unanswered?.isOn == false && !known.isAnswerOverdue(now: now)
         guard known.hasLink, known.level == true, !isStopping, !known.isCatchingUp(now: now) else { return nil }
         if let renewedAt, now - renewedAt < length / Self.renewalsPerPeriod { return nil }

@@ -24,6 +24,9 @@ struct ProofMachine: Sendable {
     private var count: Count?
     private var evaluation = Evaluation()
 
+    /// `true` while the relay may be on without its proof.
+    var isCounting: Bool { count != nil }
+
     /// Counts the time without a proof, at each step while a peer switches the relay. The duty of a pump whose partner
     /// is dead moves faster than a proof can fail.
     ///

@@ -19,6 +19,14 @@ struct RelayGuard: Sendable {
 
     init(_ relay: Relay, _ step: Step) { stopCause = TripMachine.stopCause(of: relay, step) }
 
+    /// `true` while the time without a proof is counted, or the pause after a failure.
+    var isCounting: Bool {
+        switch stopCause {
+        case .unproven, .failedProof, .trip: true
+        case .requirement, .unknownRequirement, .interlock, nil: proof.isCounting
+        }
+    }
+
     /// - Parameter known: The knowledge from before this news.
     mutating func receive(_ news: RelayReport, _ known: RelayKnowledge, _ step: inout Step) {
         switch news {

@@ -326,6 +326,9 @@ struct RelayDrive: Sendable {
         return (pursuit.isOn, pursuit.since)
     }
 
+    /// `true` while a state is pursued, or the answer after a takeover is awaited.
+    var isBusy: Bool { pursuit != nil || takeover.awaitsAnswer }
+
     /// `true` if the dead man's timer may be restarted. It may not while the relay must go off and nothing but itself
     /// is in the way, or while a peer may have stopped it.
     var mayRenewTimer: Bool {

@@ -124,6 +124,12 @@ struct CurrentValues: Sendable {
         return observation.kind != .ended && now - observation.time <= maximumAge
     }
 
+    /// Returns the next time at which a value of the series becomes older than `maximumAge`; `nil` if none will.
+    func nextExpiry(of name: String, maximumAge: Duration, now: Duration) -> Duration? {
+        let usable: [Observation?] = self[name].flatMap { [$0.current, $0.undated, $0.kept] } + [inherited[name]]
+        return usable.compactMap { $0.map { $0.time + maximumAge } }.filter { $0 >= now }.min()
+    }
+
     /// The value with which a running relay may bridge a restart, an outage or an edit; `nil` if the series has a
     /// current one.
     ///

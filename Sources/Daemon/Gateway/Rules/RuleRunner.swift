@@ -23,6 +23,7 @@ actor RuleRunner {
     private static let publishedAlarms = 64
     /// The engine answers a ticket earlier, unless its task has ended.
     private static let answerLimit = Duration.seconds(10)
+    private static let lookInterval: Duration = .seconds(1)
     private static let setpointInterval = Duration.milliseconds(250)
 
     /// Sent when the alarms, relays or notifications have changed.
@@ -214,15 +215,23 @@ actor RuleRunner {
         if !reconnected.isEmpty, !isSite || site.duties.machine.presentPeers.isEmpty {
             step(.inputs(reconnected.map { .missedChange($0.device, metric: nil, $0.at) }))
         }
+        await lookAround()
         step(.tick)
         delegateCommands()
         publishAlarms()
-        guard context.clock.uptime - lastLook >= .seconds(1) else { return }
-        lastLook = context.clock.uptime
-        if !relays.isEmpty { step(.readiness(control.notReadyReasons)) }
-        if engine.needsRing(hasOutsiders: ring.hasOutsiders, at: context.clock.stamp) {
-            step(.ring(await ring.snapshot()))
+    }
+
+    /// Gives the engine what no event announces, once a second: the links of the relays, and the copies in the ring.
+    /// Call it just before a tick, which these events would otherwise ask for.
+    private func lookAround() async {
+        let needsRing: Bool = engine.needsRing(hasOutsiders: ring.hasOutsiders, at: context.clock.stamp)
+        guard needsRing || !relays.isEmpty else { return }
+        if context.clock.uptime - lastLook >= Self.lookInterval {
+            lastLook = context.clock.uptime
+            if !relays.isEmpty { stepWithoutTimer(.readiness(control.notReadyReasons)) }
+            if needsRing { stepWithoutTimer(.ring(await ring.snapshot())) }
         }
+        ticks.wake(by: MonotonicInstant(uptime: lastLook + Self.lookInterval))
     }
 
     private func delegateCommands() {
@@ -273,11 +282,16 @@ actor RuleRunner {
     // MARK: Directives
 
     private func step(_ event: RuleEngine.Event) {
+        stepWithoutTimer(event)
+        let sinceBoot: Duration = .microseconds(context.clock.stamp.uptime.rawValue)
+        ticks.wake(by: context.clock.now.advanced(by: engine.nextTick - sinceBoot))
+    }
+
+    private func stepWithoutTimer(_ event: RuleEngine.Event) {
         let revision = engine.revision
         let stamp = context.clock.stamp
         for directive in engine.step(event, duties: site.duties.machine, at: stamp) { perform(directive) }
         if engine.revision != revision { changes.send() }
-        ticks.wake(by: context.clock.now.advanced(by: engine.nextTick - .microseconds(stamp.uptime.rawValue)))
     }
 
     private func perform(_ directive: RuleEngine.Directive) {

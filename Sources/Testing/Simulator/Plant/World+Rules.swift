@@ -44,6 +44,8 @@ final class RuleProcess {
     /// The broker that its link has reached in the last tick, and the number of its connections.
     var link: (broker: Int?, connections: UInt64) = (nil, 0)
     var ticks = 0
+    /// The revision of the duties at the last tick of the rules.
+    var dutyRevision: UInt64 = 0
     var alive: [String] = []
     var known: [String] = []
     var receivedPackets: UInt64 = 0
@@ -164,7 +166,10 @@ extension World {
         process.ticks += 1
         followMembers(of: gateway, process)
         if let due = process.duties.nextTick, due <= uptime(gateway) { step(gateway, duties: .tick) }
-        step(gateway, rules: .tick)
+        if process.ticks.isMultiple(of: 4) { lookAround(from: gateway, process, site) }
+        let hasNewDuties: Bool =
+            exchange(&process.dutyRevision, with: process.duties.revision) != process.duties.revision
+        if hasNewDuties || process.engine.nextTick <= uptime(gateway) { step(gateway, rules: .tick) }
         if site.scenario.hasSite { renewLease(of: gateway, process, site) }
         useDevices(from: gateway, process, site)
         publishOverdueTotal(from: gateway, process, site)
@@ -172,14 +177,6 @@ extension World {
         var handicap: Handicap = gateway.clock.isTrusted ? [] : .noTime
         if !hasDisk(gateway, process) { handicap.insert(.noDisk) }
         step(gateway, duties: .handicap(handicap))
-        let hasLink = site.broker(for: gateway.index) != nil
-        let unreached = site.plant.networkDevices.filter { $0.usesMQTT && !hasLink }.map {
-            (process.name(of: $0), "the broker does not answer")
-        }
-        step(gateway, rules: .readiness(Dictionary(uniqueKeysWithValues: unreached)))
-        if process.engine.needsRing(hasOutsiders: false, at: stamp(gateway)) {
-            step(gateway, rules: .ring(snapshot(of: gateway)))
-        }
         guard process.ticks.isMultiple(of: 40) else { return }
         writeRules(of: gateway, process, site)
         if let recording: RuleRecording = site.recording {
@@ -190,6 +187,18 @@ extension World {
             )
         }
         step(gateway, rules: .faultCheck(conditionsBesideRules(of: gateway, process)))
+    }
+
+    /// Gives the rules what the daemon looks up once a second.
+    private func lookAround(from gateway: SimulatedGateway, _ process: RuleProcess, _ site: PlantSite) {
+        let hasLink = site.broker(for: gateway.index) != nil
+        let unreached = site.plant.networkDevices.filter { $0.usesMQTT && !hasLink }.map {
+            (process.name(of: $0), "the broker does not answer")
+        }
+        step(gateway, rules: .readiness(Dictionary(uniqueKeysWithValues: unreached)))
+        if process.engine.needsRing(hasOutsiders: false, at: stamp(gateway)) {
+            step(gateway, rules: .ring(snapshot(of: gateway)))
+        }
     }
 
     private func hasDisk(_ gateway: SimulatedGateway, _ process: RuleProcess) -> Bool {
