@@ -1,27 +1,3 @@
-/// One measured quantity of a device. Another unit makes another series.
-package struct Series: Hashable, Comparable, Sendable {
-    package let device: DeviceID
-    /// Dotted path of the quantity, such as `DS18B20.Temperature`; 1 to ``Limits/metricNameBytes`` bytes.
-    package let metric: String
-    /// Unit from the source or the configuration, such as `°C`; `nil` if unknown.
-    package let unit: String?
-
-    package init(device: DeviceID, metric: String, unit: String? = nil) {
-        self.device = device
-        self.metric = metric
-        self.unit = unit
-    }
-
-    package static func < (left: Series, right: Series) -> Bool {
-        (left.device, left.metric, left.unit ?? "") < (right.device, right.metric, right.unit ?? "")
-    }
-}
-
-extension Series: CustomStringConvertible {
-    /// `device/metric`, the form that a ``Glob`` matches.
-    package var description: String { device.rawValue + "/" + metric }
-}
-
 /// A measured value.
 package enum Value: Hashable, Sendable {
     /// Always finite: decoders reject NaN and infinities.

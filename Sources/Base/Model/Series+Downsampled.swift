@@ -13,8 +13,10 @@ extension Series {
 
     /// `true` for such a name, and for the windows of an upload. Its readings are of the past, so they are not shown as
     /// the newest ones.
-    package var isDownsampled: Bool {
-        if isUploadWindow { return true }
+    package var isDownsampled: Bool { storage.isDownsampled }
+
+    static func isDownsampled(metric: String) -> Bool {
+        if isUploadWindow(metric: metric) { return true }
         guard let at = metric.utf8.lastIndex(of: UInt8(ascii: "@")) else { return false }
         let parts = metric[metric.utf8.index(after: at)...].split(separator: ".", omittingEmptySubsequences: false)
         return parts.count == 2 && parts[0].utf8.first.map { (48...57).contains($0) } == true

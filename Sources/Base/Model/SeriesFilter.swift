@@ -37,7 +37,11 @@ package struct SeriesFilter: Hashable, Sendable {
 extension Series {
     private static let windowMark = "(window) "
 
-    package var isUploadWindow: Bool { metric.utf8.first == UInt8(ascii: "(") && metric.hasPrefix(Self.windowMark) }
+    package var isUploadWindow: Bool { isDownsampled && Self.isUploadWindow(metric: metric) }
+
+    static func isUploadWindow(metric: String) -> Bool {
+        metric.utf8.first == UInt8(ascii: "(") && metric.hasPrefix(windowMark)
+    }
 
     /// The series in which its windows are stored; `nil` if that name is too long.
     package func uploadWindow(ending: String, unit: String?) -> Series? {
