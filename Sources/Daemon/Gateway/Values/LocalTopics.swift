@@ -35,15 +35,18 @@ struct LocalTopics: Sendable {
             return !series.isDownsampled && seen.insert(series).inserted
         }
         let isNamed = names.name != nil
-        for reading in newest.reversed().lazy.map(\.reading) {
-            let series = reading.series
-            let isOfSite = isNamed && names.isOfSite(series.device)
-            let topic = topic(of: series, isOfSite: isOfSite)
-            let lifetime =
-                isOfSite ? RetainedSchedule.lifetime(of: reading, commitWindow: commitWindow, at: stamp) : nil
-            for link in links {
-                link.offerLatest(topic: link.topicRoot + topic, payload: reading.value.plainText, lifetime: lifetime)
+        for link in links {
+            let root: String = link.topicRoot
+            let values: [PublishLink.LatestValue] = newest.reversed().map { stored in
+                let reading: Reading = stored.reading
+                let isOfSite: Bool = isNamed && names.isOfSite(reading.series.device)
+                let lifetime: Duration? =
+                    isOfSite ? RetainedSchedule.lifetime(of: reading, commitWindow: commitWindow, at: stamp) : nil
+                return PublishLink.LatestValue(
+                    topic: root + topic(of: reading.series, isOfSite: isOfSite), payload: reading.value.plainText,
+                    lifetime: lifetime)
             }
+            link.offerLatest(values)
         }
     }
 
@@ -65,13 +68,34 @@ struct LocalTopics: Sendable {
 
     func topic(of series: Series, isOfSite: Bool) -> String {
         let owner = isOfSite ? names.name ?? names.gateway : names.gateway
-        let levels = [owner, series.device.rawValue, series.metric]
-        if levels.allSatisfy(Self.isPlain) { return "covey/" + levels.joined(separator: "/") }
+        if Self.isPlain(owner), Self.isPlain(series.device.rawValue), Self.isPlain(series.metric) {
+            return Self.plainTopic(owner, series.device.rawValue, series.metric)
+        }
         // Slashes in a device's name separate topic levels.
         let device = series.device.rawValue.split(separator: "/", omittingEmptySubsequences: false).map {
             String($0).asTopicLevel
         }
         return Self.prefix(owner) + "\(device.joined(separator: "/"))/\(series.metric.asTopicLevel)"
+    }
+
+    /// Joins the levels with one allocation.
+    private static func plainTopic(_ owner: String, _ device: String, _ metric: String) -> String {
+        let length: Int = "covey".utf8.count + owner.utf8.count + device.utf8.count + metric.utf8.count + 3
+        return String(unsafeUninitializedCapacity: length) { buffer in
+            var end: Int = 0
+            func append(_ level: String) {
+                if end > 0 {
+                    buffer[end] = UInt8(ascii: "/")
+                    end += 1
+                }
+                end = buffer[end...].initialize(fromContentsOf: level.utf8)
+            }
+            append("covey")
+            append(owner)
+            append(device)
+            append(metric)
+            return end
+        }
     }
 
     /// `true` for the usual names, which are a topic level as they are. It runs for each reading.

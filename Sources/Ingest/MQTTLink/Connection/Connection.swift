@@ -107,6 +107,15 @@ final class Connection {
         try check(mosquitto_loop_write(client, 1))
     }
 
+    /// Sends all queued packets, as ``write()`` does.
+    ///
+    /// - Parameter joiningPackets: `true` puts them into full segments, which is cheaper than one segment for each.
+    func write(joiningPackets: Bool) throws(LinkEnd) {
+        if joiningPackets { setCorked(true) }
+        try write()
+        if joiningPackets { setCorked(false) }
+    }
+
     /// Sends PINGREQ past the library, whose own one waits behind the queued acknowledgements.
     func pingWithoutWriting() throws(LinkEnd) {
         let packet: [UInt8] = [UInt8(CMD_PINGREQ), 0]

@@ -50,6 +50,19 @@ package final class PublishLink: Sendable {
         }
     }
 
+    /// The arguments of ``offerLatest(topic:payload:lifetime:)``.
+    package struct LatestValue: Sendable {
+        let topic: String
+        let payload: [UInt8]
+        let lifetime: Duration?
+
+        package init(topic: String, payload: [UInt8], lifetime: Duration?) {
+            self.topic = topic
+            self.payload = payload
+            self.lifetime = lifetime
+        }
+    }
+
     struct Shared {
         var queue: PublishQueue
         var waiters: [PublishQueue.Ticket: CheckedContinuation<PublishOutcome, Never>] = [:]
@@ -136,9 +149,17 @@ package final class PublishLink: Sendable {
     ///
     /// - Parameter lifetime: If the value is not sent within it, its topic is among ``takeOverdueTopics()`` instead.
     package func offerLatest(topic: String, payload: [UInt8], lifetime: Duration? = nil) {
-        let expiry = lifetime.map { monotonicNow().advanced(by: $0) }
+        offerLatest([LatestValue(topic: topic, payload: payload, lifetime: lifetime)])
+    }
+
+    /// Queues several retained values, and wakes the link only once for them.
+    package func offerLatest(_ values: [LatestValue]) {
+        let now: MonotonicInstant = monotonicNow()
         let hasRoom = shared.withLock { shared in
-            shared.queue.offer(topic: topic, payload: payload, expiry: expiry)
+            for value in values {
+                shared.queue.offer(
+                    topic: value.topic, payload: value.payload, expiry: value.lifetime.map { now.advanced(by: $0) })
+            }
             return shared.queue.inFlightCount < shared.queue.limits.window
         }
         // Otherwise the next acknowledgement wakes the link.

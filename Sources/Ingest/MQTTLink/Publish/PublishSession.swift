@@ -114,8 +114,8 @@ final class PublishSession: ConnectionOwner {
                 throw .stopped
             }
             if isPresenceDue { publishPresence(connection) }
-            pump(connection)
-            if connection.wantsWrite { try connection.write() }
+            let queued: Int = pump(connection)
+            if connection.wantsWrite { try connection.write(joiningPackets: queued > 1) }
             let tickedAt = lastTick
             try turn(connection, until: monotonicNow().advanced(by: .seconds(1)))
             if lastTick != tickedAt { try checkProgress(connection) }
@@ -150,8 +150,8 @@ final class PublishSession: ConnectionOwner {
         }
     }
 
-    /// Passes queued messages to the library while the window has room.
-    private func pump(_ connection: Connection) {
+    /// Passes queued messages to the library while the window has room. Returns how many of them have QoS 1.
+    private func pump(_ connection: Connection) -> Int {
         for (topic, payload, deadline) in link.shared.withLock({ exchange(&$0.unsent, with: []) }) {
             let lifetime = deadline.map { monotonicNow().duration(to: $0) }
             if let lifetime, lifetime <= .zero { continue }
@@ -159,7 +159,10 @@ final class PublishSession: ConnectionOwner {
                 link.shared.withLock { $0.status.refused += 1 }
             }
         }
-        while let item = link.shared.withLock({ $0.queue.next(now: monotonicNow()) }) {
+        var count: Int = 0
+        let now: MonotonicInstant = monotonicNow()
+        while let item = link.shared.withLock({ $0.queue.next(now: now) }) {
+            count += 1
             switch connection.publish(topic: item.topic, payload: item.payload, retain: item.retain) {
             case .success(let messageID): link.shared.withLock { $0.queue.sent(item, messageID: messageID) }
             case .failure(let failure):
@@ -169,6 +172,7 @@ final class PublishSession: ConnectionOwner {
                 link.answer([ticket], outcome(failure.message)) { queue in _ = queue.answered(ticket) }
             }
         }
+        return count
     }
 
     /// Ends a connection that carries nothing any more. With a long keep-alive it would seem open for many minutes.
