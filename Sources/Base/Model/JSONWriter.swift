@@ -1,6 +1,9 @@
 /// Appends JSON to a byte buffer. Made for output that is produced per reading. Status documents use it too, so that
 /// strings are escaped in one place only.
 package struct JSONWriter: Sendable {
+    /// The digits of the largest `Int64`.
+    private static let mostDigits: Int = 19
+
     package private(set) var bytes: [UInt8] = []
     private var needsComma = false
 
@@ -25,7 +28,7 @@ package struct JSONWriter: Sendable {
 
     package mutating func integer(_ value: some BinaryInteger) {
         separate()
-        bytes.append(contentsOf: String(value).utf8)
+        if let small: Int64 = Int64(exactly: value) { append(digitsOf: small) } else { append(verbatim: String(value)) }
     }
 
     package mutating func flag(_ value: Bool) {
@@ -43,9 +46,9 @@ package struct JSONWriter: Sendable {
     package mutating func number(_ value: Double) {
         separate()
         if let whole = Int64(exactly: value), whole.magnitude < 1 << 53, !(whole == 0 && value.sign == .minus) {
-            bytes.append(contentsOf: String(whole).utf8)
+            append(digitsOf: whole)
         } else {
-            bytes.append(contentsOf: (value.isFinite ? value.description : "null").utf8)
+            append(verbatim: value.isFinite ? value.description : "null")
         }
     }
 
@@ -69,9 +72,37 @@ package struct JSONWriter: Sendable {
         needsComma = true
     }
 
+    private mutating func append(verbatim text: String) {
+        var text: String = text
+        text.withUTF8 { bytes.append(contentsOf: $0) }
+    }
+
+    private mutating func append(digitsOf number: Int64) {
+        if number < 0 { bytes.append(UInt8(ascii: "-")) }
+        withUnsafeTemporaryAllocation(of: UInt8.self, capacity: Self.mostDigits) { digits in
+            var rest: UInt64 = number.magnitude
+            var start: Int = Self.mostDigits
+            repeat {
+                start -= 1
+                digits[start] = UInt8(ascii: "0") + UInt8(rest % 10)
+                rest /= 10
+            } while rest > 0
+            bytes.append(contentsOf: UnsafeBufferPointer(rebasing: digits[start..<Self.mostDigits]))
+        }
+    }
+
     private mutating func quote(_ text: String) {
+        var text: String = text
         bytes.append(UInt8(ascii: "\""))
-        for byte in text.utf8 {
+        text.withUTF8 { utf8 in
+            let isPlain: Bool = utf8.allSatisfy { $0 >= 0x20 && $0 != UInt8(ascii: "\"") && $0 != UInt8(ascii: "\\") }
+            if isPlain { bytes.append(contentsOf: utf8) } else { append(escaping: utf8) }
+        }
+        bytes.append(UInt8(ascii: "\""))
+    }
+
+    private mutating func append(escaping text: UnsafeBufferPointer<UInt8>) {
+        for byte in text {
             switch byte {
             case UInt8(ascii: "\""), UInt8(ascii: "\\"):
                 bytes.append(UInt8(ascii: "\\"))
@@ -86,6 +117,5 @@ package struct JSONWriter: Sendable {
             default: bytes.append(byte)
             }
         }
-        bytes.append(UInt8(ascii: "\""))
     }
 }
