@@ -1,6 +1,7 @@
 import Catalogue
 package import Devices
 import Model
+import Synchronization
 
 /// What announcements say about the values of each topic, for the entries that read those topics themselves. Pure.
 ///
@@ -32,10 +33,19 @@ package final class TopicDescriptions: Sendable, Equatable {
     }
 }
 
-private struct DescribingDecoder: Decoder {
-    let decoder: any Decoder
-    let settings: DecoderSettings
-    let descriptions: TopicDescriptions
+/// A new announcement or a reload makes a new one, so what it remembers is never outdated.
+private final class DescribingDecoder: Decoder {
+    private let decoder: any Decoder
+    private let settings: DecoderSettings
+    private let descriptions: TopicDescriptions
+    /// The descriptions by metric, for each announced topic that has had a document.
+    private let described: Mutex<[String: [String: SeriesTraits]]> = Mutex([:])
+
+    init(decoder: any Decoder, settings: DecoderSettings, descriptions: TopicDescriptions) {
+        self.decoder = decoder
+        self.settings = settings
+        self.descriptions = descriptions
+    }
 
     func decode(_ message: Message) -> Decoded {
         var decoded: Decoded = decoder.decode(message)
@@ -45,10 +55,20 @@ private struct DescribingDecoder: Decoder {
             if decoded.measurements.count == 1 { decoded.descriptions[decoded.measurements[0].metric] = paths[""] }
             return decoded
         }
-        for (path, traits) in paths.sorted(by: { $0.key < $1.key }) {
-            for metric in settings.metrics(at: path, in: message.topic) { decoded.descriptions[metric] = traits }
-        }
+        decoded.descriptions = descriptionsByMetric(of: paths, in: message.topic)
         return decoded
+    }
+
+    private func descriptionsByMetric(of paths: [String: SeriesTraits], in topic: String) -> [String: SeriesTraits] {
+        if let known: [String: SeriesTraits] = described.withLock({ $0[topic] }) { return known }
+        var found: [String: SeriesTraits] = [:]
+        for (path, traits) in paths.sorted(by: { $0.key < $1.key }) {
+            for metric in settings.metrics(at: path, in: topic) { found[metric] = traits }
+        }
+        // The names are usually the paths, and then both tables share their memory.
+        if found == paths { found = paths }
+        described.withLock { [found] in $0[topic] = found }
+        return found
     }
 }
 

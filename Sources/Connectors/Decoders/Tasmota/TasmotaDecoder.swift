@@ -38,17 +38,32 @@ package struct TasmotaDecoder: Decoder {
 
     package func decode(_ message: Message) -> Decoded {
         do throws(Rejection) {
-            let levels = message.topic.utf8.split(separator: UInt8(ascii: "/"), omittingEmptySubsequences: false)
-            if levels.contains(where: { $0.elementsEqual("cmnd".utf8) }) {
+            if Self.isCommand(topic: message.topic) {
                 throw Rejection(
                     .unknownTopic, "\(excerpt(message.topic.utf8)) is a command to the device, not a reading")
             }
             let first = message.payload.dropFirst(byteOrderMark(of: message.payload)).first { $0 > 0x20 }
             if first == UInt8(ascii: "{") || first == UInt8(ascii: "[") { return try document(message.payload) }
+            let lastLevel = message.topic.utf8.split(separator: UInt8(ascii: "/"), omittingEmptySubsequences: false)
+                .last
             return try plain(
-                PlainValue.content(of: message), metric: levels.last.map { String(decoding: $0, as: UTF8.self) } ?? "")
+                PlainValue.content(of: message), metric: lastLevel.map { String(decoding: $0, as: UTF8.self) } ?? "")
         } catch {
             return Decoded(rejections: [error])
+        }
+    }
+
+    /// Returns `true` if one level of the topic is `cmnd`.
+    private static func isCommand(topic: String) -> Bool {
+        var topic: String = topic
+        return topic.withUTF8 { bytes in
+            var start: Int = 0
+            while start < bytes.count {
+                let end: Int = bytes[start...].firstIndex(of: UInt8(ascii: "/")) ?? bytes.count
+                if end - start == 4, bytes[start..<end].elementsEqual("cmnd".utf8) { return true }
+                start = end + 1
+            }
+            return false
         }
     }
 
@@ -121,20 +136,31 @@ private struct TasmotaUnits {
 
     func unit(for leaf: LeafCollector.Found) -> String? {
         guard case .number = leaf.value else { return nil }
+        var rest: ArraySlice<UInt8> = leaf.path[...]
+        guard var last: ArraySlice<UInt8> = rest.popLastComponent() else { return nil }
         // The phases of an energy meter are array elements: ENERGY.Voltage.0.
-        var components = leaf.path.split(separator: UInt8(ascii: "."))
-        if components.count > 1, let last = components.last, last.allSatisfy({ (0x30...0x39).contains($0) }) {
-            components.removeLast()
+        if last.allSatisfy({ (0x30...0x39).contains($0) }), let before: ArraySlice<UInt8> = rest.popLastComponent() {
+            last = before
         }
-        guard let name = components.last.map({ String(decoding: $0, as: UTF8.self) }) else { return nil }
+        let name: String = String(decoding: last, as: UTF8.self)
         switch name {
         case "Temperature", "DewPoint": return temperature
         case "Pressure", "SeaPressure": return pressure
         default: break
         }
-        let group = components.count > 1 ? String(decoding: components[components.count - 2], as: UTF8.self) : ""
+        let group = String(decoding: rest.popLastComponent() ?? [], as: UTF8.self)
         if group == "Speed", ["Act", "Avg", "Min", "Max"].contains(name) { return speed }
         return Units.tasmota[name] ?? Units.tasmota[group + "." + name]
+    }
+}
+
+extension ArraySlice<UInt8> {
+    /// Removes and returns the last part of a dotted path that is not empty; `nil` if there is none.
+    fileprivate mutating func popLastComponent() -> ArraySlice<UInt8>? {
+        guard let last: Int = lastIndex(where: { $0 != UInt8(ascii: ".") }) else { return nil }
+        let start: Int = self[..<last].lastIndex(of: UInt8(ascii: ".")).map { $0 + 1 } ?? startIndex
+        defer { self = self[..<start] }
+        return self[start...last]
     }
 }
 

@@ -16,6 +16,12 @@ struct JSONKeys {
     /// hostile document.
     private static let pairwiseLimit = 12
 
+    /// Makes room for the keys of a usual message, as growing would allocate several times.
+    init() {
+        text.reserveCapacity(256)
+        entries.reserveCapacity(16)
+    }
+
     var count: Int { entries.count }
 
     mutating func append(_ name: ArraySlice<UInt8>) {

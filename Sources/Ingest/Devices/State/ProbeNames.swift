@@ -79,6 +79,7 @@ struct ProbeNames: Sendable {
     ///
     /// - Parameter isRetained: `true` for an old state, from which nothing is learned.
     mutating func apply(to decoded: inout Decoded, isRetained: Bool) -> [DeviceNotice] {
+        if isSameAsLastMessage(decoded.probes) { return [] }
         let changed: [Probe] = decoded.probes.filter { (id(of: $0.name) ?? $0.id) != $0.id }
         if isRetained {
             decoded.measurements.removeAll { found in changed.contains { $0.metrics.contains(found.metric) } }
@@ -105,6 +106,12 @@ struct ProbeNames: Sendable {
         }
         if !displaced.isEmpty { restoreNames(of: displaced, in: &decoded) }
         return notices
+    }
+
+    /// Returns `true` if the probes have the names that they had, so that there is nothing to learn.
+    private func isSameAsLastMessage(_ probes: [Probe]) -> Bool {
+        guard refused.isEmpty, accepted.isEmpty else { return false }
+        return owners.suffix(probes.count).elementsEqual(probes) { $0.name == $1.name && $0.id == $1.id }
     }
 
     private func id(of name: String) -> String? { owners.last { $0.name == name }?.id }

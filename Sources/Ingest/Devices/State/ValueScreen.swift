@@ -3,6 +3,8 @@ import Model
 
 /// What all values of a device pass between their decoder and its `rules`, whichever driver has read them. Pure.
 struct ValueScreen: Sendable {
+    private static let meteredQuantities: [String] = ["energy", "gas", "water"]
+
     private var places = ListPlaces()
     private var endpoints = EndpointNames()
     private var types = TypeResolver()
@@ -10,6 +12,8 @@ struct ValueScreen: Sendable {
     private var stored: StoredSeries?
     /// Places are recalled as late as possible, as another gateway may assign them until this one takes over.
     private var hasRecalledPlaces = false
+    /// The results of ``isCounterOnlyByUnit(_:of:_:)`` by metric, each with the unit for which it holds.
+    private var countersByUnit: [String: (unit: String, isCounter: Bool)] = [:]
 
     var hasRecalled: Bool { stored != nil }
 
@@ -47,7 +51,7 @@ struct ValueScreen: Sendable {
         let stored = stored ?? .empty
         if !decoded.guessedUnits.isEmpty { stored.keepUnits(in: &decoded, rules: rules) }
         types.resolve(&decoded.measurements, rules: rules, series, stored)
-        if !decoded.descriptions.isEmpty { Self.addAnnouncedUnits(to: &decoded, rules: rules, series, stored) }
+        if !decoded.descriptions.isEmpty { addAnnouncedUnits(to: &decoded, rules: rules, series, stored) }
         StatedQuality.apply(to: &decoded.measurements)
         Plausibility.check(&decoded, rules: rules) { metric in
             func asSent(_ number: Double, _ unit: String?) -> Double {
@@ -67,14 +71,17 @@ struct ValueScreen: Sendable {
 
     /// Gives announced units to the numbers that have none. A series that is stored without a unit stays so, as
     /// receivers would take it for another. Its answers get the unit from the catalogue.
-    private static func addAnnouncedUnits(
+    private mutating func addAnnouncedUnits(
         to decoded: inout Decoded, rules: [ValueRule], _ series: SeriesTable, _ stored: StoredSeries
     ) {
         for (index, found) in decoded.measurements.enumerated() where found.unit == nil {
             guard case .number = found.value else { continue }
             let name: String = rules.storedName(of: found.metric)
-            if rules.rule(for: found.metric)?.unit == nil {
-                decoded.descriptions[found.metric]?.preventCounterByUnit(Series(device: series.device, metric: name))
+            if rules.rule(for: found.metric)?.unit == nil,
+                let announced: SeriesTraits = decoded.descriptions[found.metric],
+                isCounterOnlyByUnit(name, of: series.device, announced)
+            {
+                decoded.descriptions[found.metric]?.kind = .sample
             }
             let isStoredWithoutUnit: Bool =
                 if let last: Reading = series.latest(metric: name), case .number = last.value {
@@ -87,14 +94,20 @@ struct ValueScreen: Sendable {
             }
         }
     }
-}
 
-extension SeriesTraits {
-    /// Keeps an announced unit from making a counter of a value that is not announced as a total. In litres,
+    /// Returns `true` if its announced unit would make a counter of a value that is not announced as a total. In litres,
     /// `rainwater_volume` would be taken for a meter, and its refills for consumption.
-    fileprivate mutating func preventCounterByUnit(_ series: Series) {
-        guard kind == nil, !["energy", "gas", "water"].contains(quantity) else { return }
-        let withUnit: Series = Series(device: series.device, metric: series.metric, unit: impliedUnit)
-        if SeriesMeaning(of: withUnit).kind.isCounter, !SeriesMeaning(of: series).kind.isCounter { kind = .sample }
+    private mutating func isCounterOnlyByUnit(_ metric: String, of device: DeviceID, _ announced: SeriesTraits) -> Bool
+    {
+        guard announced.kind == nil, let unit: String = announced.impliedUnit else { return false }
+        if let quantity: String = announced.quantity, Self.meteredQuantities.contains(quantity) { return false }
+        if let known = countersByUnit[metric], known.unit == unit { return known.isCounter }
+        func isCounter(in unit: String?) -> Bool {
+            SeriesMeaning(of: Series(device: device, metric: metric, unit: unit)).kind.isCounter
+        }
+        let result: Bool = isCounter(in: unit) && !isCounter(in: nil)
+        if countersByUnit.count >= SeriesTable.limit { countersByUnit = [:] }
+        countersByUnit[metric] = (unit, result)
+        return result
     }
 }

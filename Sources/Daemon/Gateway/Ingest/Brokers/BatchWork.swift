@@ -4,14 +4,14 @@ import GatewaySetup
 import LogFormat
 import Model
 import RingLog
-import TOMLConfiguration
 
 /// A batch of messages while the devices decode it.
 struct BatchWork: Sendable {
     /// The messages of one device.
     struct Share: Sendable {
         let device: DeviceID
-        let configured: DeviceConfiguration
+        /// The route of the first message, whose element makes the device if it is new.
+        let route: BrokerRoute
         var messages: [RoutedMessage] = []
         /// The index in the batch of each message.
         var places: [Int] = []
@@ -40,11 +40,11 @@ struct BatchWork: Sendable {
         stamps = Array(repeating: [], count: messages)
     }
 
-    mutating func add(_ message: RoutedMessage, at place: Int, for device: DeviceID, configured: DeviceConfiguration) {
+    mutating func add(_ message: RoutedMessage, at place: Int, for device: DeviceID, on route: BrokerRoute) {
         let index = indexes[device] ?? shares.count
         if index == shares.count {
             indexes[device] = index
-            shares.append(Share(device: device, configured: configured))
+            shares.append(Share(device: device, route: route))
         }
         shares[index].messages.append(message)
         shares[index].places.append(place)

@@ -327,7 +327,7 @@ actor BrokerFeed {
                 delay: claim.time.delay, rules: route.device.rules)
             message.takenOverAt = takenOverAt
             message.retainedSince = claim.time.retainedSince
-            work.add(message, at: place, for: device, configured: route.device)
+            work.add(message, at: place, for: device, on: route)
         }
         add(for: device, claim.decoder ?? route.decoder)
         for device in claim.deaths { add(for: device, SparkplugHost.offline) }
@@ -356,8 +356,9 @@ actor BrokerFeed {
     /// Calls the actor of each device once, however many messages it has in the batch.
     private func decode(_ work: inout BatchWork) async {
         let devices: [Device] = work.shares.map { share in
-            let (entry, isNew) = directory.findOrMake(share.device, share.configured, now: clock.now)
-            if isNew { discovered(Discovery.Find(device: share.device, pattern: share.configured.id)) }
+            if let known: DeviceDirectory.Entry = directory[share.device] { return known.device }
+            let (entry, isNew) = directory.findOrMake(share.device, share.route.device, now: clock.now)
+            if isNew { discovered(Discovery.Find(device: share.device, pattern: share.route.device.id)) }
             return entry.device
         }
         // A device that this batch has made needs them too, as one may lie between two of its own messages.
