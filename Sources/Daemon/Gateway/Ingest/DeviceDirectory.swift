@@ -53,7 +53,9 @@ final class DeviceDirectory: Sendable {
 
     /// All devices, sorted by name.
     var all: [(id: DeviceID, entry: Entry)] {
-        slots.withLock { $0.map { (id: $0.key, entry: $0.value.entry) } }.sorted { $0.id < $1.id }
+        let present: [DeviceID: Slot] = slots.withLock(\.self)
+        // Names are much cheaper to sort than entries.
+        return present.keys.sorted().compactMap { id in present[id].map { (id, $0.entry) } }
     }
 
     /// Returns the device with this name, and makes it if there is none. The caller has added the name to the roster

@@ -80,14 +80,14 @@ package struct Ledger: Sendable {
     package func waiting(_ device: DeviceID) -> UInt64 { streams[device]?.waiting ?? 0 }
 
     package var total: StreamCounts {
-        devices.reduce(into: StreamCounts()) { $0.add(self[$1]) }
+        streams.values.reduce(into: StreamCounts()) { $0.add($1.counts) }
     }
 
     package var totalWaiting: UInt64 { streams.values.reduce(0) { $0 + $1.waiting } }
 
     /// `true` if the first equation holds for every stream.
     package var isBalanced: Bool {
-        devices.allSatisfy { self[$0].received == waiting($0) + self[$0].settled }
+        streams.values.allSatisfy { $0.counts.received == $0.waiting + $0.counts.settled }
     }
 
     // MARK: Counting

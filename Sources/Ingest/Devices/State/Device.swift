@@ -38,6 +38,13 @@ package actor Device {
     package func process(
         _ messages: [RoutedMessage], now: MonotonicInstant, stored: @Sendable () async -> [Reading] = { [] }
     ) async -> DeviceOutcome {
+        let newest: [Reading]? = state.needsStoredReadings(for: messages) ? await recall(for: messages, stored) : nil
+        return reported(
+            state.process(messages, now: now, crashGuard: crashGuard, stored: newest, memory: retainedMemory))
+    }
+
+    /// Gives the state what it must recall. Returns the readings with which the messages must be compared, if any.
+    private func recall(for messages: [RoutedMessage], _ stored: @Sendable () async -> [Reading]) async -> [Reading]? {
         if state.needsRecall(for: messages) {
             let readings = await stored()
             state.recall(readings, for: messages)
@@ -46,9 +53,7 @@ package actor Device {
             let readings = await stored()
             state.recallClock(readings)
         }
-        let newest: [Reading]? = state.needsNewestReadings(for: messages) ? await stored() : nil
-        return reported(
-            state.process(messages, now: now, crashGuard: crashGuard, stored: newest, memory: retainedMemory))
+        return state.needsNewestReadings(for: messages) ? await stored() : nil
     }
 
     /// Restores the faults that the stored readings show, before the device's first message.

@@ -80,6 +80,13 @@ package struct DeviceState: Sendable {
 
     // MARK: Input
 
+    /// `true` if these messages need the device's stored readings, for any of the three reasons below.
+    ///
+    /// It changes nothing. Without `mutating`, an actor would copy this whole state for each message.
+    mutating func needsStoredReadings(for messages: [RoutedMessage]) -> Bool {
+        needsRecall(for: messages) || needsClock(for: messages) || needsNewestReadings(for: messages)
+    }
+
     /// `true` if ``recall(_:for:)`` should come before these messages.
     package func needsRecall(for messages: [RoutedMessage]) -> Bool {
         screen.needsRecall(for: messages) || probes.needsRecall

@@ -36,7 +36,11 @@ where Reason: RawRepresentable<String> & Hashable & Sendable {
     package var total: Int { entries.reduce(0) { $0 + $1.count } }
 
     /// 0 if the reason never occurred.
-    package subscript(reason: Reason) -> Int { entries.first { $0.reason == reason }?.count ?? 0 }
+    package subscript(reason: Reason) -> Int {
+        // Each message asks, and even a search of nothing has to look up the generic types.
+        if entries.isEmpty { return 0 }
+        return entries.first { $0.reason == reason }?.count ?? 0
+    }
 
     /// Adds `count` to a reason. Adding 0 makes no entry.
     package mutating func add(_ count: Int = 1, _ reason: Reason) {
