@@ -145,21 +145,23 @@ struct AlarmGroup: Sendable {
     mutating func evaluateDueAlarms(_ announcer: inout AlarmAnnouncer, _ step: inout Step) -> Duration? {
         var earliest: Duration? = followsTime ? step.now : nil
         for place in alarms.indices {
-            guard let due: Duration = deadline(of: place, announcer, step) else { continue }
+            guard let due: Duration = Self.deadline(of: &alarms[place], by: rule, announcer, step) else { continue }
             earliest = earliest.orEarlier(due)
             if due <= step.now { evaluate(place, at: step.now, &announcer, &step) }
         }
         return alarms.isEmpty ? earliest.orEarlier(evaluateAbsence(&announcer, &step)) : earliest
     }
 
-    private func deadline(of place: Int, _ announcer: AlarmAnnouncer, _ step: Step) -> Duration? {
-        let isActive: Bool =
-            step.ledger.index.alarm(alarms[place].key) != nil || announcer.isStored(alarms[place].metric)
-        if isActive || alarms[place].ownership.isWaiting { return step.now }
-        switch alarms[place].ownership.owner {
+    /// - Parameter alarm: It stays unchanged. Without `inout`, each tick would copy every alarm.
+    private static func deadline(of alarm: inout Alarm, by rule: AlarmRule, _ announcer: AlarmAnnouncer, _ step: Step)
+        -> Duration?
+    {
+        let isActive: Bool = step.ledger.index.alarm(alarm.key) != nil || announcer.isStored(alarm.metric)
+        if isActive || alarm.ownership.isWaiting { return step.now }
+        switch alarm.ownership.owner {
         case .peer: return nil
         case .successor: return step.now
-        case .thisGateway: return alarms[place].evidence.deadline(silence: rule.silence, hold: rule.hold, now: step.now)
+        case .thisGateway: return alarm.evidence.deadline(silence: rule.silence, hold: rule.hold, now: step.now)
         }
     }
 

@@ -44,7 +44,9 @@ struct AlarmMachine: Sendable {
     var isConsistent: Bool { count <= AlarmRule.alarmLimit && groups.allSatisfy(\.isConsistent) }
 
     /// The series of which alarms have got readings.
-    var heardSeries: [Series] { groups.flatMap(\.alarms).filter(\.evidence.hasReading).map(\.evidence.source.series) }
+    var heardSeries: [Series] {
+        groups.flatMap { $0.alarms.compactMap { $0.evidence.hasReading ? $0.evidence.source.series : nil } }
+    }
 
     /// Returns the rules that this gateway decides, unless their conditions disarm them.
     func armedRules(_ step: Step) -> [AlarmRule] {

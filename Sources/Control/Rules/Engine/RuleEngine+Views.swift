@@ -64,7 +64,7 @@ extension RuleEngine {
     }
 
     /// The series of which rules have got readings, also from gateways whose logs this one has no copy of.
-    package var heardSeries: Set<Series> { Set(alarms.heardSeries + values.all.compactMap(\.newest?.series)) }
+    package var heardSeries: Set<Series> { Set(alarms.heardSeries + values.heardSeries) }
 
     // MARK: Alarms
 

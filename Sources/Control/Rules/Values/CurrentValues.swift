@@ -108,6 +108,9 @@ struct CurrentValues: Sendable {
     /// All entries, in ascending order of their names.
     var all: [Entry] { entries.sorted { $0.key < $1.key }.flatMap(\.value) }
 
+    /// The series that have had a reading, in any order.
+    var heardSeries: [Series] { entries.values.flatMap { $0.compactMap { $0.newest?.series } } }
+
     func all(where isIncluded: (Entry) -> Bool) -> [Entry] {
         entries.filter { $0.value.contains(where: isIncluded) }.sorted { $0.key < $1.key }.flatMap(\.value).filter(
             isIncluded)
