@@ -156,7 +156,10 @@ package struct DataFile: Hashable, Sendable {
         DataFile("ring.in-memory", .plain, "the marker of a ring that was created on an overlay file system") {
             $0.worth = .replaceable
         },
-        DataFile("set-aside/*", .plain, "a message that has crashed the gateway") { $0.worth = .evidence },
+        DataFile("set-aside/*", .plain, "a message that has crashed the gateway") {
+            $0.worth = .evidence
+            $0.isSecret = true
+        },
         DataFile("ring.set-aside-*", .plain, "a ring that could not be used") { $0.worth = .evidence },
         DataFile("site.left-*", .plain, "the folder of a former site") {
             $0.worth = .evidence
