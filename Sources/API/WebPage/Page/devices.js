@@ -183,7 +183,7 @@ function deviceView() {
     heading(device.name, 1), note([device.settings.group, device.settings.name && id].filter(Boolean).join(" · "), " ", trouble && badge("warn", trouble)),
     deviceActions(device),
     element("div.cards", {},
-      relay && element("article.card.device.wide", { "data-key": "relay" }, relaySwitch(device, relay), controlsOf(id).map(controlForm),
+      relay && element("article.card.device.wide", { "data-key": "relay" }, relaySwitch(device, relay), controlsOf(id).map(control => controlForm(control, relay)),
         element("footer", {}, element("a", { href: link("series", { device: id, metric: "command", hours: 168 }) }, "Past commands"))),
       shown.map(reading => element("article.card.device", { "data-key": "value " + reading.metric + reading.unit },
         valueLink(device, reading, true), element("footer", {}, readingDetail(reading))))),

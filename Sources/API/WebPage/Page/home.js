@@ -72,7 +72,7 @@ function deviceCard(device, today) {
   const age = shown.length ? (shown.some(isPeriodic) ? "" : "Reported ") + ago(lastHeard(device)) : !relay && "No readings yet";
   return element(`article.card.device.${controls.length ? "wide" : ""}`, { "data-key": device.id + "\n" + device.gateway },
     heading(element("a", { href: deviceLink(device) }, device.name), 3),
-    relay && relaySwitch(device, relay), controls.map(controlForm),
+    relay && relaySwitch(device, relay), relay && controls.map(control => controlForm(control, relay)),
     shown.map((reading, index) => valueLink(device, reading, !relay && index === 0, valueOnCard(reading, today))),
     (trouble || age) && element("footer", {}, trouble ? badge("warn", trouble) : element("span", {}, age),
       rest > 0 && element("a", { href: deviceLink(device) }, `${rest} more`)));

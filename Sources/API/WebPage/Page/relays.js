@@ -32,8 +32,13 @@ function relayExplanation({ device, reported, wanted, reason, obstacle, protecti
  * The value on which the deciding rule rests.
  * @param {Relay} relay
  */
-function relayInput({ reason, inputs }) {
-  const input = inputs.find(({ rule }) => reason === rule || reason?.startsWith(rule + ","));
+function decidingInput({ reason, inputs }) {
+  return inputs.find(({ rule }) => reason === rule || reason?.startsWith(rule + ","));
+}
+
+/** @param {Relay} relay */
+function relayInput(relay) {
+  const input = decidingInput(relay);
   return input && element("small", {}, `${capitalized(input.rule)}: ${input.value === null ? "no usable value" : amount(input.value, input.unit)}, ${ago(input.t)}`);
 }
 
@@ -160,9 +165,12 @@ function checkLimits(limits) {
   return jump && `${number(jump.value)} is far from ${number(jump.old)}`;
 }
 
-/** @param {Control} control */
-function controlForm(control) {
+/** @param {Control} control @param {Relay} relay */
+function controlForm(control, relay) {
   const sensor = findReading(control.series ?? "");
+  // The switch above already shows the value of the control that decides.
+  const isValueShown = decidingInput(relay)?.rule === "control " + control.name;
+  const lastValue = sensor && !isValueShown ? `, ${isStale(sensor) ? "last" : "now"} ${valueText(sensor, sensor.value)}` : "";
   /** @param {Limit} limit */
   const row = limit => {
     const label = LIMIT_WORDS[limit.name] ?? limit.name, value = limitValue(limit);
@@ -176,7 +184,7 @@ function controlForm(control) {
   };
   const key = "control " + control.name;
   return element("div.control", { "data-key": key },
-    element("small", {}, sensor ? `Follows ${sensor.device === "derived" ? labelOf(sensor) : nameOf(sensor.device)}, ${isStale(sensor) ? "last" : "now"} ${valueText(sensor, sensor.value)}`
+    element("small", {}, sensor ? `Follows ${sensor.device === "derived" ? labelOf(sensor) : nameOf(sensor.device)}${lastValue}`
       : control.series ? `Follows ${control.series}, which has no value` : plainRule(control.name)),
     control.scheduled && element("small", {}, scheduleText(control)),
     form(key, (values, form) => whenAllowed(() => perform(key, () => saveSetpoints(control, values, form))), control.limits.map(row),

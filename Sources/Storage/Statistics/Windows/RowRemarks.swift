@@ -79,7 +79,7 @@ package struct RowRemarks: Sendable {
         case .unusual: "\(step), which is far more than usual, and is counted"
         case .reset: "\(step), which is taken for a reset, so it counts from zero"
         case .misreading: "a misreading around \(time) is left out; it is off by \(amount)"
-        case .gap: "it has a gap from \(time), whose use of \(amount) is counted where the gap ends"
+        case .gap: "it has a gap from \(time); the \(amount) used during the gap count at its end"
         case .missing: "it began again at zero between two readings before \(time), so some of its use may be missing"
         }
     }
