@@ -138,7 +138,7 @@ extension RuleLedger.Content {
 }
 
 // Earlier versions refuse a ledger with an unknown kind of entry, so a record has the form of a control's run. They
-// would end such a run on a relay of their own. So the kinds that 53a518a9 does not know have lines in place of the
+// would end such a run on a relay of their own. So the kinds that 0.2.0 does not know have lines in place of the
 // board: the board or nothing, the count, and the detail.
 extension RelayRecord {
     private static let releasedKinds: [Kind] = [.started, .stopped, .unproven, .replaced, .lastRun]

@@ -90,7 +90,7 @@ extension World {
         let mean = numbers[2]
         let count = numbers[3]
         let isTold = least >= 0 && greatest < Double(reference.createdAt.count) && least <= greatest
-        // Whether a reading may be stored twice is checked where it happens (seed 1680).
+        // Whether a reading may be stored twice is checked where it happens.
         let repeated = reference.storedAgain.count { least <= Double($0) && Double($0) <= greatest }
         guard isTold, least...greatest ~= mean, count >= 2, count <= greatest - least + 1 + Double(repeated) else {
             let text = "\(Key(last)): \(count) readings of \(least)...\(greatest), mean \(mean)"
