@@ -191,7 +191,7 @@ addFolder(
 addFolder(
     "Ingest",
     [
-        module("Devices", ["CZlib", "Catalogue", "Environment", "Model"]),
+        module("Devices", ["CZlib", "Catalogue", "Environment", "Model"], [optimized]),
         module("Modbus", ["Catalogue", "Devices", "Model"], small),
         module("MQTTSession", ["Devices", "Environment", "LogFormat", "Model"], fast),
         module(
@@ -265,7 +265,7 @@ addFolder(
 addFolder(
     "Connectors",
     [
-        module("Decoders", ["Catalogue", "Devices", "Environment", "Model"]),
+        module("Decoders", ["Catalogue", "Devices", "Environment", "Model"], [optimized]),
         .target(
             name: "ModbusTemplates",
             resources: [
@@ -376,6 +376,12 @@ addFolder(
                 "Uploads", logging,
             ], small),
         tests(
+            "AllocationTests",
+            [
+                "CAllocations", "Decoders", "Devices", "DiskSimulator", "Environment", "GatewayCore", "LogFormat",
+                "Model", "RingLog", "Uploads",
+            ]),
+        tests(
             "GatewayCoreTests",
             [
                 "DiskSimulator", "Environment", "GatewayCore", "GossipState", "LogFormat", "MQTTSession", "Membership",
@@ -452,6 +458,7 @@ addFolder(
                 "APIDocuments", "CCovey", "CMosquitto", "CZlib", "Environment", "KeyValue", "Model", "Posix", "TLS",
                 "Threads",
             ] + nio),
+        .target(name: "CAllocations", path: "Tests/Testing/CAllocations", publicHeadersPath: "."),
         .target(name: "CTestDefaults", path: "Tests/Testing/CTestDefaults", publicHeadersPath: "."),
         tests("StructureTests", []),
         tests("LongSimulationTests", ["Simulator", "SiteSimulator", "StateSimulator"]),
@@ -548,8 +555,8 @@ func withDependencies(_ names: [String]) -> Set<String> {
 
 /// These need root, other programs or features of the kernel.
 let systemTests = [
-    "BadInputTests", "ControlProcessTests", "CoveyNetworkTests", "CoveyProcessTests", "FieldCaseTests", "GPIOChipTests",
-    "IntegrationTests", "SiteProcessTests",
+    "AllocationTests", "BadInputTests", "ControlProcessTests", "CoveyNetworkTests", "CoveyProcessTests",
+    "FieldCaseTests", "GPIOChipTests", "IntegrationTests", "SiteProcessTests",
 ]
 /// These keep such tests in a folder `System`.
 let mixedTests = [
