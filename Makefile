@@ -62,7 +62,7 @@ TEST_PACKAGES  := $(PORTABLE_PACKAGES) mosquitto-clients strace procps zsh fish 
 .PHONY: help run test lint build release install format bench bench-covey soak sim sim-plant power-loss arm64 deb test-deb clean setup-build setup-run setup-test lab board
 .PHONY: slow-link many-sites stamp-events power-cuts screenshots modbus-soak spreadsheets test-statistics reference test-only test-program check-example lint-scripts docs
 .PHONY: test-system setup-portable record-times
-.PHONY: test-pi test-arm64 bench-footprint bench-stamps bench-modbus bench-traffic bench-first-view bench-page-bytes
+.PHONY: test-pi test-arm64 bench-footprint bench-counts bench-stamps bench-modbus bench-traffic bench-first-view bench-page-bytes
 .PHONY: test-upgrade bench-adapters lab-adapters lab-kernel lab-python board-kernel test-jobs test-gpiod2 test-all test-unit test-long test-boards test-container build-benchmarks drill fuzz
 
 define HELP
@@ -106,6 +106,7 @@ Packages and documentation:
 Benchmarks and experiments:
   make bench             the figures of Documentation/Reference/Benchmarks.md
   make bench-footprint   wake-ups, CPU, memory and size beside the releases EARLIER=PACKAGE and collectd (root)
+  make bench-counts      instructions and allocations for each message, by stage, beside the releases EARLIER=PACKAGE
   make bench-covey       clusters of real gateways: durable readings, takeover, repair, and membership compared with serf (root)
   make bench-adapters    processor time and memory of covey-adapter, for 1,000 points of each protocol
   make bench-stamps      the processor time that stamps cost the broker and the gateway
@@ -447,7 +448,8 @@ bench: setup-test
 	    $(COMPILE) $(RELEASE) --product $$program || exit 1; done
 	@cd "$$($(SWIFT) build $(RELEASE) --show-bin-path)" && export COVEY_BENCH_PAGE="$(CURDIR)/Documentation/Reference/Benchmarks.md" && \
 	    ./ingest-benchmark && ./store-benchmark append && ./store-benchmark flash && ./store-benchmark rest 12 && \
-	    ./footprint-benchmark load && ./footprint-benchmark start && ./footprint-benchmark rings && ./integration-benchmark
+	    ./footprint-benchmark load && ./footprint-benchmark start && ./footprint-benchmark rings 3 100 1024 && \
+	    ./integration-benchmark
 	Benchmarks/Browsers/browsers.py "$$($(SWIFT) build $(RELEASE) --show-bin-path)/covey"
 	Benchmarks/History/history.py "$$($(SWIFT) build $(RELEASE) --show-bin-path)/covey"
 	Benchmarks/History/years.py "$$($(SWIFT) build $(RELEASE) --show-bin-path)/covey"
@@ -474,7 +476,7 @@ bench-covey: setup-test
 
 # These benchmarks measure PROGRAM, or else a new release build. The scripts that have options get OPTIONS.
 MEASURED = $(or $(PROGRAM),$(BUILD)/covey)
-bench-footprint bench-stamps bench-modbus bench-traffic bench-first-view bench-page-bytes: $(if $(PROGRAM),,release)
+bench-footprint bench-counts bench-stamps bench-modbus bench-traffic bench-first-view bench-page-bytes: $(if $(PROGRAM),,release)
 
 # EARLIER has released packages or programs, and the ratios are to the first.
 # A short run: OPTIONS='--measures idle ordinary --seconds 20'.
@@ -482,6 +484,10 @@ bench-footprint:
 	$(call apt_install,$(FOOTPRINT_PACKAGES))
 	$(SUDO) python3 -B Benchmarks/Comparison/footprint.py $(MEASURED) \
 	    $(or $(EARLIER),$(error name a release: make bench-footprint EARLIER=e7e6341/covey_amd64.deb)) $(OPTIONS)
+
+bench-counts: setup-run
+	$(call apt_install,valgrind)
+	python3 -B Benchmarks/Comparison/counts.py $(MEASURED) $(EARLIER) $(OPTIONS)
 
 bench-stamps: setup-run
 	python3 -B Benchmarks/Stamps/stamps.py $(MEASURED) $(OPTIONS)

@@ -111,8 +111,8 @@ def main() -> None:
     parser.add_argument("program", help="a program or a Debian package")
     parser.add_argument("earlier", nargs="+", help="released programs or packages; the ratios are to the first")
     parser.add_argument("--measures", nargs="+", choices=MEASURES, default=MEASURES)
-    parser.add_argument("--seconds", type=int, default=60, help="the measured time of each of the three phases")
-    parser.add_argument("--warm-up", type=int, default=30, help="seconds of load before that time")
+    parser.add_argument("--seconds", type=int, default=40, help="the measured time of each of the three phases")
+    parser.add_argument("--warm-up", type=int, default=65, help="seconds of load before that time; a site is busier in its first minute")
     parser.add_argument("--commits", type=int, default=100_000)
     options = parser.parse_args()
     if options.seconds < 1 or options.warm_up < 1 or options.commits < 10_000:
