@@ -101,7 +101,7 @@ Packages and documentation:
   make test-deb          the package in new trees of Debian 12 and 13: install, upgrade, return, remove, purge
   make test-container    builds the container image, and stores a reading in it
   make docs              the DocC pages of the Swift libraries, in $(BUILD)/docs
-  make screenshots       the images of the web UI in Documentation/Images
+  make screenshots       the images of the web UI in Documentation/Images (root)
 
 Benchmarks and experiments:
   make bench             the figures of Documentation/Reference/Benchmarks.md
@@ -254,7 +254,7 @@ RELEASE_NAME ?= $(notdir $(patsubst %/,%,$(dir $(abspath $(EARLIER)))))
 RELEASED_DATA ?= $(sort $(dir $(wildcard $(dir $(EARLIER))../*/*-data.tar.xz)))
 test-upgrade: lab-python
 	rm -rf $(BUILD)/earlier && mkdir -p $(BUILD)
-	dpkg -x "$(or $(EARLIER),$(error name a package: make test-upgrade EARLIER=53a518a9/covey_amd64.deb))" $(BUILD)/earlier
+	dpkg -x "$(or $(EARLIER),$(error name a package: make test-upgrade EARLIER=RELEASE/covey_amd64.deb))" $(BUILD)/earlier
 	mkdir $(BUILD)/earlier/data && for release in $(RELEASED_DATA); do cp -r $$release $(BUILD)/earlier/data || exit 1; done
 	$(SUDO) $(LAB) Tests/Runner/isolate.sh "$(CACHE)/python/bin/python" -Bu Tests/Scripts/Tools/record_release.py \
 	    $(BUILD)/earlier/usr/bin/covey "$(RELEASE_NAME)"
@@ -343,7 +343,7 @@ modbus-soak: test-program lab-python
 # The page with a month of readings, in $(BUILD)/screenshots and Documentation/Images.
 screenshots: test-program lab-python
 	$(call apt_install,fonts-roboto-unhinted pngquant)
-	"$(CACHE)/python/bin/python" -Bu Tests/Scripts/Tools/screenshots.py "$(TESTED)/covey"
+	$(SUDO) $(LAB) Tests/Runner/isolate.sh "$(CACHE)/python/bin/python" -Bu Tests/Scripts/Tools/screenshots.py "$(TESTED)/covey"
 
 spreadsheets: test-program
 	$(call apt_install,libreoffice-calc)
@@ -483,7 +483,7 @@ bench-footprint bench-counts bench-stamps bench-modbus bench-traffic bench-first
 bench-footprint:
 	$(call apt_install,$(FOOTPRINT_PACKAGES))
 	$(SUDO) python3 -B Benchmarks/Comparison/footprint.py $(MEASURED) \
-	    $(or $(EARLIER),$(error name a release: make bench-footprint EARLIER=e7e6341/covey_amd64.deb)) $(OPTIONS)
+	    $(or $(EARLIER),$(error name a release: make bench-footprint EARLIER=RELEASE/covey_amd64.deb)) $(OPTIONS)
 
 bench-counts: setup-run
 	$(call apt_install,valgrind)

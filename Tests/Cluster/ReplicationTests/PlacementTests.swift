@@ -35,7 +35,7 @@ struct PlacementTests {
         }
     }
 
-    /// Seed 1810: with `acks = 2`, sources waited for ever for a copy that the clone could not store.
+    /// With `acks = 2`, sources would otherwise wait for ever for a copy that the clone cannot store.
     @Test("A clone of a running gateway says so, and another gateway holds the log in its place")
     func clone() throws {
         let (name, members) = (log(of: 4), (0..<6).map(gateway))

@@ -30,7 +30,7 @@ import Testing
         #expect(!driver.coordinator.isComplete(fixture.log))
     }
 
-    /// The uploader merges receipts when its claim is full. Seed 2000 read the same readings for every claim.
+    /// The uploader merges receipts when its claim is full. No claim may read the same readings again.
     @Test func onlyTheAdditionToAProvedReceiptIsRead() {
         var driver = holder(holding(0, 4000))
         driver.step(.uploads(of: fixture.origin, fixture.key, claim(0, [receipt(1000, 2000)])))

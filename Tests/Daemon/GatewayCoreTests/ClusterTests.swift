@@ -127,7 +127,7 @@ import Testing
         #expect(cluster.boxes[2].settled == tickets)
     }
 
-    /// Seed 995001078: the clone could store nothing of the open log, so sources waited for ever.
+    /// The clone can store nothing of the open log, so sources must not wait for it.
     @Test(
         "If the only peer has a clone of the card, it gets new readings, and sources are answered", arguments: [1, 2])
     func cloneAsOnlyPeer(acks: Int) throws {

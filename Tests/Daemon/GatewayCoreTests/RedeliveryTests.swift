@@ -23,7 +23,7 @@ struct RedeliveryTests {
             replays: { core.replays(broker: "b", $0, evidence: $1) })
     }
 
-    /// Seed 995001357: an old image had the marks of a lost session, and new messages matched two of them.
+    /// An old image has the marks of a lost session, which new messages may match.
     @Test(
         "A common content is in doubt if the redeliveries end without the newest stored message",
         arguments: [([1, 2], true, false), ([1, 2], false, true), ([3, 4], true, true)] as [([UInt16], Bool, Bool)])

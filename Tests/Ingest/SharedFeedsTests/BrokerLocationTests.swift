@@ -28,7 +28,7 @@ struct BrokerLocationTests {
         #expect(cluster.brokers.allSatisfy { $0.status.doubts.isEmpty })
     }
 
-    /// Seed 995000101: the answers went to the wrong name of the broker, and were not repeated.
+    /// The first answers go to the wrong name of the broker, so they must be repeated.
     @Test("A gateway that asks before its name for the broker is known gets all reports")
     func lateLocation() {
         var cluster = BrokerCluster(

@@ -178,7 +178,8 @@ class Board(Gateway):
 
 
 class Greenhouse:
-    def __init__(self) -> None:
+    def __init__(self, addresses: list[str] | None = None) -> None:
+        """The gateways meet at `addresses`, or else on loopback."""
         fix_date(TODAY)
         self.relays, self.sensors = Relays(), sensors()
         ports = [free_port() for _ in range(3)]
@@ -186,9 +187,14 @@ class Greenhouse:
         for relay in RELAYS:
             toml += f'[[device]]\nid = "{relay}"\ndriver = "mqtt"\ntopic = "tele/{relay}/SENSOR"\ndecoder = "tasmota"\ncommands = "tasmota"\n'
             toml += 'command_timeout = "1 min"\n'
+        hosts = addresses or ["127.0.0.1"] * 3
+        cluster = f'[cluster]\nseeds = ["{hosts[0]}:{ports[0]}"]\n'
+        if addresses:
+            subprocess.run([program, "key", "generate", folder / "cluster.key"], check=True, capture_output=True)
+            cluster += 'key_file = "cluster.key"\n'
         self.boards = [
-            Board(name, f'[cluster]\nlisten = "127.0.0.1:{port}"\nseeds = ["127.0.0.1:{ports[0]}"]\n' + toml.replace("NAME", name))
-            for name, port in zip(["north", "south", "shed"], ports, strict=True)
+            Board(name, f'{cluster}listen = "{host}:{port}"\n' + toml.replace("NAME", name))
+            for name, host, port in zip(["north", "south", "shed"], hosts, ports, strict=True)
         ]
         wait_until_settled(self.boards)
         self.boards[0].put("/v1/state/setpoints/heat-on", "16")

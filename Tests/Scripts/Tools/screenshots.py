@@ -1,4 +1,7 @@
-"""Photographs each view of a nursery with a month of readings into .build/screenshots, and makes the manual's images from some of them."""
+"""Photographs each view of a nursery with a month of readings into .build/screenshots, and makes the manual's images from some of them.
+
+It adds addresses to the loopback device, so run it in a network of its own.
+"""
 
 import json
 import subprocess
@@ -8,11 +11,14 @@ from gateways import checkout, now
 from greenhouse import DAY, HOUR, Greenhouse, wave
 
 MANUAL = {
-    "home-phone-light": "page-home", "night-phone-light": "page-chart", "relays-phone-dark": "page-relays", "site-desktop-light": "page-site",
+    "home-phone-light": "page-home", "night-phone-light": "page-chart", "relays-phone-dark": "page-relays", "failover-desktop-light": "page-site",
     "meter-phone-light": "page-meter",
 }
 shots = checkout / ".build/screenshots"
-site = Greenhouse()
+ADDRESSES = ["192.168.1.11", "192.168.1.12", "192.168.1.13"]
+for address in ADDRESSES:
+    subprocess.run(["ip", "address", "add", f"{address}/32", "dev", "lo"], check=True)
+site = Greenhouse(ADDRESSES)
 north = site.boards[0]
 site.fill_all(hours=30 * 24 + 2)
 flow, dial, readings = wave(0.06, 0.05, 0.03, 2, 3), 211.0, []
@@ -73,6 +79,9 @@ browser.use("switch Irrigation pump")
 photograph("switch", None, "On for 1 hour")
 browser.use("Close")
 browser.evaluate("scrollTo(0, 0)")
+site.boards[2].kill()
+photograph("failover", "gateways", "2 of 3 gateways running")
+browser.go("overview")
 north.kill()
 photograph("lost", None, "No connection to north")
 (checkout / "Documentation/Images").mkdir(exist_ok=True)
