@@ -57,7 +57,7 @@ struct Durable: Sendable {
             "covey-durable",
             columns: [
                 "commit window", "disks (`acks`)", "readings/s", "p50, ms", "p99, ms", "the broker's own p50, p99",
-            ])
+            ], details: ["the broker's own p50, p99"])
         var bare: [Double] = []
         var single: Spread?
         for window in windows {
@@ -67,7 +67,8 @@ struct Durable: Sendable {
                     report.add(
                         window, "\(acks)", "\(rate)", times.gateway.median.milliseconds,
                         times.gateway.quantile(0.99).milliseconds,
-                        "\(times.broker.median.milliseconds), \(times.broker.quantile(0.99).milliseconds)")
+                        "\(times.broker.median.milliseconds), \(times.broker.quantile(0.99).milliseconds)",
+                        isDetail: rate != 10 || acks > 2)
                     if window == "sync", acks == 1, rate == 10 { single = times.gateway }
                 }
                 say("window \(window), \(acks) disks: done")
@@ -75,7 +76,7 @@ struct Durable: Sendable {
         }
         let sync = Spread(bare)
         report.note(
-            "Each rate runs for \(seconds) s, so p99 at 1 reading/s is the slowest of \(seconds). For "
+            "Each rate runs for \(seconds) s. For "
                 + "comparison, overwriting and syncing 4 KiB on the same \(CoveyBenchmark.fileSystem) takes "
                 + "\(sync.median.milliseconds) ms, with a p99 of \(sync.quantile(0.99).milliseconds) ms "
                 + "(\(bare.count) samples).")

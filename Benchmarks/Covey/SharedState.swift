@@ -66,7 +66,7 @@ struct SharedState {
             columns: [
                 "store", "write, p50", "times etcd", "p99", "key last written elsewhere, p50", "times etcd",
                 "read, p50", "writes/s, \(Self.clients) clients",
-            ])
+            ], details: ["times etcd"])
         for (store, own) in zip(stores, figures) {
             let (write, moved) = (Spread(own.own), Spread(own.moved).median)
             report.add(

@@ -40,7 +40,7 @@ struct Load {
             columns: [
                 "readings/s from as many devices", "CPU, % of one core", "RSS MiB", "of which private",
                 "ring's bytes per reading", "the broker's CPU, %", "ratio",
-            ])
+            ], details: ["ring's bytes per reading", "the broker's CPU, %", "ratio"])
         for item in Self.cases {
             let figures = try await measure(item)
             let part = { (cpu: Double) in cpu / Double(seconds) * 100 }

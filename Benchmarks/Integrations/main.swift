@@ -45,7 +45,9 @@ func decoding() throws {
                 Message(topic: "spBv1.0/g/NDATA/n", payload: SparkplugPayload(time: nil, metrics: metrics).encoded)
             )
         ]
-    var report = Report("decoding", columns: ["decoder", "bytes", "values", "µs per message", "times `json`"])
+    var report = Report(
+        "decoding", columns: ["decoder", "bytes", "values", "µs per message", "times `json`"],
+        details: ["bytes", "times `json`"])
     let decoders = samples.map { $0.0.makeDecoder(DecoderSettings()) }
     var values = samples.map { _ in 0 }
     // The decoders take turns, so that a slow moment of the machine does not fall on one of them.
@@ -60,7 +62,8 @@ func decoding() throws {
     for (index, (kind, message)) in samples.enumerated() {
         report.add(
             "`\(kind.name)`", "\(message.payload.count)", "\(values[index])", times[index].text(1),
-            (times[index] / times[0]).text(1))
+            (times[index] / times[0]).text(1),
+            isDetail: !["json", "number", "tasmota", "chirpstack"].contains(kind.name))
     }
     try report.publish()
 }

@@ -6,39 +6,54 @@ package struct Report {
     /// The name of its section in the page: the lines between `<!-- NAME -->` and `<!-- /NAME -->`.
     package let name: String
     package let columns: [String]
-    private var rows: [[String]] = []
+    /// The columns that are printed, but left out of the page.
+    private let details: Set<String>
+    private var rows: [(cells: [String], isDetail: Bool)] = []
     private var notes: [String] = []
 
     /// The longest line of prose in the manual.
     private static let pageWidth = 150
 
-    package init(_ name: String, columns: [String]) {
+    package init(_ name: String, columns: [String], details: Set<String> = []) {
+        precondition(details.isSubset(of: columns), "a detail of \(name) is not one of its columns")
+        self.details = details
         self.name = name
         self.columns = columns
     }
 
-    package mutating func add(_ row: String...) { add(row) }
+    package mutating func add(_ row: String..., isDetail: Bool = false) { add(row, isDetail: isDetail) }
 
-    package mutating func add(_ row: [String]) {
+    /// - Parameter isDetail: `true` for a row that is printed, but left out of the page.
+    package mutating func add(_ row: [String], isDetail: Bool = false) {
         precondition(row.count == columns.count, "a row of \(row.count) in a table of \(columns.count) columns")
-        rows.append(row)
+        rows.append((row, isDetail))
     }
 
     /// Adds a paragraph below the table, for the parameters and results of this run. The page describes the method.
     package mutating func note(_ text: String) { notes.append(text) }
 
+    /// Prints the table with all its details.
+    package func show() {
+        print("\n" + lines(withDetails: true).joined(separator: "\n") + "\n\(Machine.circumstances)\n")
+    }
+
     /// Prints the table. If `COVEY_BENCH_PAGE` names a page, its section there is replaced too.
     package func publish() throws {
-        var lines = ["| " + columns.joined(separator: " | ") + " |"]
-        lines.append("|---|" + String(repeating: "---:|", count: columns.count - 1))
-        lines += rows.map { "| " + $0.joined(separator: " | ") + " |" }
+        show()
+        guard let page = getenv("COVEY_BENCH_PAGE") else { return }
+        try replace(in: String(cString: page), with: lines(withDetails: false))
+    }
+
+    private func lines(withDetails: Bool) -> [String] {
+        let shown: [Int] = columns.indices.filter { withDetails || !details.contains(columns[$0]) }
+        func line(_ cells: [String]) -> String { "| " + shown.map { cells[$0] }.joined(separator: " | ") + " |" }
+        var lines: [String] = [line(columns), "|---|" + String(repeating: "---:|", count: shown.count - 1)]
+        lines += rows.filter { withDetails || !$0.isDetail }.map { line($0.cells) }
         for note in notes { lines += [""] + Self.wrapped(note) }
         let words = CommandLine.arguments
         let program = words[0].split(separator: "/").last.map(String.init) ?? words[0]
         let command = ([program] + words.dropFirst()).joined(separator: " ")
-        lines += ["", "Command: `\(command)`, on \(Machine.hardware)."]
-        print("\n" + lines.joined(separator: "\n") + "\n\(Machine.circumstances)\n")
-        if let page = getenv("COVEY_BENCH_PAGE") { try replace(in: String(cString: page), with: lines) }
+        return lines + ["", "Command: `\(command)`, on \(Machine.hardware)."]
     }
 
     private static func wrapped(_ text: String) -> [String] {

@@ -26,7 +26,7 @@ struct Membership {
             columns: [
                 "gateways", "program", "first suspects, s", "all call it dead, s", "p99 of observers, s",
                 "a return known to 99 %, s",
-            ])
+            ], details: ["p99 of observers, s", "a return known to 99 %, s"])
         var wrong = Report(
             "membership-false-deaths",
             columns: ["gateways", "program", "without faults", "10 % loss", "30 % loss", "starved nodes"])
@@ -49,7 +49,7 @@ struct Membership {
         wrong.note("Each phase lasts \(numbers.first ?? 60) s.")
         try quiet.publish()
         try deaths.publish()
-        try wrong.publish()
+        wrong.show()
     }
 
     struct Result: Sendable {

@@ -49,7 +49,7 @@ struct Append {
             columns: [
                 "what", "readings/s", "times the ring", "a commit, ms: p50", "p99", "bytes written per reading",
                 "as the kernel accounts", "bytes at rest per reading",
-            ])
+            ], details: ["times the ring", "as the kernel accounts", "bytes at rest per reading"])
         let own = Spread(ring.map(\.rate)).median
         Self.add("ring, filled once, as it is for the rest of its life", ring, own, to: &report)
         Self.add("ring, new: zeros are written ahead of the readings", young, own, to: &report)

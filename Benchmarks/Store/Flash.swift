@@ -33,12 +33,16 @@ struct Flash {
     static func run(_ cases: [Flash]) throws {
         var parts = Report(
             "flash",
-            columns: ["what", "bytes per reading", "blocks", "merging", "headers, footers", "with zero-fill"])
+            columns: ["what", "bytes per reading", "blocks", "merging", "headers, footers", "with zero-fill"],
+            details: ["blocks", "merging", "headers, footers"])
         var peers = Report(
             "flash-peers",
             columns: [
                 "readings/s, and where they are kept", "bytes handed to the kernel per reading",
                 "accounted to the process", "written by the device", "times the ring", "by the device",
+            ],
+            details: [
+                "bytes handed to the kernel per reading", "accounted to the process", "times the ring", "by the device",
             ])
         for flash in cases {
             let own = try flash.measureRing()

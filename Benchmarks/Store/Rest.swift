@@ -26,7 +26,9 @@ struct Rest {
 
     func run(alone: Bool) throws {
         var report = Report(
-            "rest", columns: ["what", "bytes at rest per reading", "times the ring", "written per reading, all in all"])
+            "rest",
+            columns: ["what", "bytes at rest per reading", "times the ring", "written per reading, all in all"],
+            details: ["times the ring", "written per reading, all in all"])
         let ring = try measureRing()
         var all = [ring]
         if !alone {

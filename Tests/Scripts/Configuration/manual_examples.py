@@ -131,7 +131,8 @@ succeed("init", "--site", SITE, "--output", BOARD)
 site = {path: path.read_text() for path in (BOARD, SITE)}
 
 selected = [pathlib.Path(name) for name in sys.argv[2:]]
-pages = selected or [checkout / "README.md", *sorted(page for part in ("Start", "Guides", "Operation") for page in (MANUAL / part).glob("*.md"))]
+guides = sorted(page for part in ("Start", "Guides", "Operation") for page in (MANUAL / part).glob("*.md"))
+pages = selected or [checkout / "README.md", checkout / "Deploy/proxy/README.md", *guides]
 errors = [error for page in pages for files in (single_board, site) if (error := check_page(page, files))]
 assert not errors, "\n" + "\n".join(errors)
 if not selected:

@@ -1,4 +1,4 @@
-"""A server reaches the web UI through the tunnel of Documentation/Guides/WebUI.md, and accepts the certificate of `covey web`."""
+"""A server reaches the web UI through the tunnel of Deploy/proxy/README.md, and accepts the certificate of `covey web`."""
 
 import atexit
 import os
@@ -23,7 +23,7 @@ words = {"farm.example": "198.19.0.1"}
 for side in "SERVER", "BOARD":
     words[side + "_PUBLIC"] = shell("wg genkey | tee private | wg pubkey")
     words[side + "_PRIVATE"] = (folder / "private").read_text().strip()
-files = re.findall(r"```ini\n(.*?)```", (checkout / "Documentation/Guides/WebUI.md").read_text(), re.DOTALL)
+files = re.findall(r"```ini\n(.*?)```", (checkout / "Deploy/proxy/README.md").read_text(), re.DOTALL)
 for name, prefix, text in zip([server, board], [f"ip netns exec {server}", ""], files, strict=True):
     (folder / f"{name}.conf").write_text(re.sub("|".join(words), lambda match: words[match[0]], text))
     shell(f"chmod 600 {name}.conf; {prefix} wg-quick up ./{name}.conf >&2")

@@ -37,7 +37,10 @@ struct ManualTests {
 
     @Test("Every link leads to a file, and to a heading of it")
     func linksResolve() throws {
-        let others = ["README.md", "CHANGELOG.md", "CONTRIBUTING.md", "Deploy/README.md", "Tests/Board/README.md"]
+        let others = [
+            "README.md", "CHANGELOG.md", "CONTRIBUTING.md", "Deploy/README.md", "Deploy/proxy/README.md",
+            "Tests/Board/README.md",
+        ]
         for page in pages + others {
             for (path, anchor, line) in try links(of: page) {
                 if !Checkout.exists(path) {

@@ -42,7 +42,7 @@ package struct LeaveDocument: Document {
         member.required("state", &state)
         member("readings", &readings, "Those that are on no other gateway yet")
         member("reason", &reason, "Why it may never be able to leave")
-        member("not_copied", &notCopied)
+        member("not_copied", &notCopied, "Readings that no peer has copied, if no gateway has a required upload")
         member("not_uploaded", &notUploaded, "Readings by upload, for those that are not required")
         member("broker_unread", &hasUnreadBroker, "The site's broker on this board may have further messages")
     }

@@ -42,7 +42,10 @@ package struct BrokerDocument: Document {
         package init() {}
 
         package mutating func declare(_ member: inout Members) {
-            member("state", &state, "away, listens, waits, alone or shares")
+            member(
+                "state", &state,
+                "away: not connected; listens: peers process all messages; waits: for peers or their handover; alone: it processes all; shares: it processes its share"
+            )
             member("others", &others, "The gateways that share the messages now")
             member("warnings", &warnings)
             member("waiting", &waiting)

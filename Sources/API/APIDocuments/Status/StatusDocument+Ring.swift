@@ -43,7 +43,7 @@ extension StatusDocument {
             member("restored", &restored, "Own ones among them that peers have restored")
             member("lost", &lost, "Own readings that are damaged and not restored")
             member("scrub", &scrub, "Null if the ring is not scrubbed")
-            member("expired", &expired)
+            member("expired", &expired, "The readings that keep has removed since the start")
             member("pending_percent", &pendingPercent, "The share of the ring that is not uploaded yet")
             member("downsampling", &downsampling)
             member("set_aside", &setAside)
@@ -85,8 +85,8 @@ extension StatusDocument {
         package mutating func declare(_ member: inout Members) {
             member("window_s", &window)
             member("segments", &segments)
-            member("readings_taken", &readingsTaken)
-            member("readings_given", &readingsGiven)
+            member("readings_taken", &readingsTaken, "The readings that were replaced")
+            member("readings_given", &readingsGiven, "The summaries that replace them")
         }
     }
 

@@ -1,6 +1,17 @@
 package import Environment
 package import Model
 
+// Two rules apply to the uploads for peers.
+//
+// Order. A gateway uploads fresh readings before copies, and a gap in a copy does not count as a loss. For a sink that
+// needs order, current logs wait for logs that have ended or whose gateway is unreachable, but for at most five minutes
+// without progress.
+//
+// Refusals. Refused readings get receipts too, and a gateway remembers the last 256 of each log for peers that have
+// missed them. A peer without the receipt sends the reading itself. Normally a refusal counts only while the sink
+// accepts other readings. Here the peer believes the refusal at once, if another holder has reported that it has
+// finished with this reading.
+
 /// Decides which gateway uploads which log to which sink, and which readings count as uploaded. Pure.
 ///
 /// - *Receipts*: a range counts as uploaded only if the sink accepted it from this gateway, or if the digest of a

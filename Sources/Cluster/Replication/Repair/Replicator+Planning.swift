@@ -1,6 +1,20 @@
 import Environment
 import Model
 
+// These cases need more than copying the end of a log.
+//
+// - Damage. A gateway fetches damaged readings of its own logs even if they are uploaded, so that its history is
+//   complete. They become pending again for the sinks that lack them.
+// - Old card images. A gateway never appends to a log of an earlier run. If its card is restored from an old image,
+//   later readings of such a log stay with the peers, which upload them.
+// - Cloned cards. For the same reason, a clone cannot store the rest of the original's open log, and ranks last as its
+//   holder. If the clone is needed anyway, as in a cluster of two, the original begins a new log. The rest of the old
+//   log has one copy fewer until it is uploaded, and is acknowledged without the clone.
+// - Surplus copies. Before a gateway evicts a surplus copy, it asks all intended holders for a hold, a stored promise
+//   to keep theirs. A peer grants no hold while its next eviction would lose pending readings.
+// - Leaving. A peer that is cut off may have evicted readings that it announced. `covey leave` therefore waits for
+//   enough announced copies, and then for a hold on each reading that a required sink lacks.
+
 /// Decides which readings this gateway must fetch, and their order. Only changed logs are examined.
 extension Replicator {
     mutating func plan(_ directives: inout [ReplicationDirective]) {

@@ -2,6 +2,57 @@
 package import Environment
 import Model
 
+// Gateways share a broker without stamps as follows.
+//
+// On a shared broker, the owner reports durable messages by a 64-bit hash of route, topic and payload. It cannot
+// identify them by time, because two gateways may be seconds apart. The other gateways acknowledge each message at
+// once, and keep it in memory until it is reported. The next gateway in rank processes those messages if the owner
+// dies, loses the broker or removes the route, or if a report is long overdue.
+//
+// A starting gateway looks for peers for up to 10 s, and acknowledges nothing meanwhile. It drops the messages that
+// they stored in its absence, works through its backlog, and then takes over its share of the topics.
+
+// Without stamps, these events cause duplicates or losses. A backlog is what the broker queued during an absence.
+//
+// - A connection to RabbitMQ ends. Duplicated: those of the last `commit_window`, because RabbitMQ assigns new ids.
+// - A renamed gateway reads its old session. Duplicated: those published meanwhile.
+// - You change a device's `topic`, `id` or `device_path`. Duplicated: all, until every gateway has the change.
+// - You add or remove a topic filter that overlaps another. Duplicated: the queued ones of a removed filter; with
+//   brokers other than mosquitto, perhaps the first one of a new filter.
+// - An owner dies or loses its connection. Duplicated: those that it has stored but not reported: 250 ms (at most 64
+//   messages and one commit), plus the network's delay.
+// - Gateways cannot reach each other, or one hangs for over 5 s. Duplicated: all of that time, and of up to 12 s before
+//   and after it.
+// - A gateway returns, and no peer has read its routes all the time. Duplicated: the backlog for which no peer
+//   remembers a report. If the only running gateway has restarted, that is the whole backlog from before the restart,
+//   up to 1,000 messages with mosquitto's defaults.
+// - A gateway dies while it and an owner read the same backlog. Duplicated: its share of the backlog, for as long as
+//   both were behind.
+// - An owner dies while a peer returns. Duplicated: the owner's unreported messages from that peer's absence.
+// - An overloaded broker or network delivers a backlog slowly, or pauses for 200 ms. Duplicated: the rest of the
+//   backlog.
+// - A broker repeats its saved queue after a power cut, and the link stalls for over 5 s. Duplicated: the rest of that
+//   queue.
+// - A gateway returns to a large QoS 0 backlog at mosquitto 2.0.11. Duplicated: the end of the backlog, which live
+//   messages overtake.
+// - A gateway resumes its session with a new card, and another name or address. Duplicated: the backlog for which it
+//   gets no report.
+// - A gateway stops while an owner's reports are overdue. Duplicated: those that it holds for that owner.
+// - A sensor repeats a payload within 10 s during one of these events or a takeover, or within a minute in a QoS 1
+//   backlog. Duplicated or lost: one repeat, or a few seconds of them if they come faster than once a second.
+// - A peer's memory for the owner is full, and the owner dies permanently. Lost: those that did not fit, counted as
+//   `dropped`.
+// - All gateways die before a message is stored. Lost: those that the broker has not kept. With QoS 1 and persistent
+//   sessions, none, unless a gateway was just starting or has a new card, and one dies again within a minute of
+//   returning.
+// - A returning gateway takes a topic from an owner that is over 5 s behind, and all gateways die during the handover.
+//   Lost: the latest ones, even with QoS 1.
+// - A gateway returns after more than 16,384 messages, and a peer was connected all the time. Lost: any of its backlog
+//   that the peer did not receive.
+// - All gateways remove a route. Lost: those not yet processed, counted as `dropped`.
+// - The broker loses the session, and the gateway restarts without a record of that, as with an unwritable card or an
+//   old image. Seldom lost: a redelivered message with the same id, topic and payload as one of the old session.
+
 /// The way of messages without stamps, and all places where the rest of ``SharedFeed`` calls into it.
 ///
 /// The owner acknowledges a message when it is durable, and reports a hash of its content. The others acknowledge it at

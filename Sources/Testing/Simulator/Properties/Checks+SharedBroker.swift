@@ -79,7 +79,7 @@ extension World {
         return site.record.losses(of: copy.gateway, in: published...reported) > 0
     }
 
-    /// The rows of the table of duplicates in Guarantees.md.
+    /// The duplicates that `SharedFeed+Guessing.swift` lists.
     private func mayBeStoredAgain(_ first: SharedSite.Copy, _ second: SharedSite.Copy, _ site: SharedSite) -> Bool {
         let record = site.record
         let published = site.messages[first.message].publishedAt
