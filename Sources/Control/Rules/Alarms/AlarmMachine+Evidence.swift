@@ -2,7 +2,8 @@ import Catalogue
 import Duties
 import Model
 
-// Passes all that is learned about a series to its alarms. `duties` are always those of the rules that match the series.
+// Passes all that is learned about a series to its alarms. `duties` are always those of the rules that match the
+// series.
 extension AlarmMachine {
     // MARK: Readings
 

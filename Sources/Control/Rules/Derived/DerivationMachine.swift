@@ -35,7 +35,8 @@ struct DerivationMachine: Sendable {
     private(set) var revision: UInt64 = 0
     private var derivations: [Derivation] = []
     private var totalsByDuty: [DutyID: EnergyTotal] = [:]
-    /// The totals of the last process, until the first rules arrive. A gateway that has left its site has later totals in its ring.
+    /// The totals of the last process, until the first rules arrive. A gateway that has left its site has later totals
+    /// in its ring.
     private var savedTotals: [DutyID: EnergyTotal]?
 
     init(totals: [(duty: DutyID, total: EnergyTotal)]) { savedTotals = Dictionary(totals.map { ($0, $1) }) { $1 } }

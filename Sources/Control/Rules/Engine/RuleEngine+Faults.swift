@@ -6,8 +6,8 @@ package import Model
 // 1. A rule reports a ``RuleProblem``, or the shell reports a condition of another part of the gateway.
 // 2. The *fault check* below makes a ``Fault`` of it, every ten seconds. ``Diagnosis`` adds the failed equipment.
 // 3. ``FaultRecorder`` enters it in the ledger, which peers get too.
-// 4. ``FaultMachine`` runs at the holder of each notifier. After `fault_delay`, ``FaultBeginnings`` groups the new faults
-//    into incidents.
+// 4. ``FaultMachine`` runs at the holder of each notifier. After `fault_delay`, ``FaultBeginnings`` groups the new
+//    faults into incidents.
 // 5. ``FaultMessage`` words them, and the ``Outbox`` enters the notification in the ledger.
 // 6. ``NotificationQueue`` gives it to the shell, in ``nextDelivery(for:at:)``.
 extension RuleEngine {
@@ -60,8 +60,8 @@ extension RuleEngine {
 
     /// Returns the present problems of the rules and of the engine.
     ///
-    /// - Parameter includingUnrepaired: `true` adds the failed equipment that only the ledger still has. That is shown in
-    ///   the status, but is no new evidence for a fault check.
+    /// - Parameter includingUnrepaired: `true` adds the failed equipment that only the ledger still has. That is shown
+    ///   in the status, but is no new evidence for a fault check.
     private func problems(_ index: LedgerIndex, includingUnrepaired: Bool) -> [RuleProblem] {
         var all: [RuleProblem] =
             relays.problems + alarms.problems + derivation.problems + clockProblems + outbox.problems

@@ -47,7 +47,8 @@ package struct Diagnosis: Sendable {
 
     // MARK: Sensors
 
-    /// Returns the series that the rule of a fault names. The series that an alarm's pattern matches are not among them.
+    /// Returns the series that the rule of a fault names. The series that an alarm's pattern matches are not among
+    /// them.
     func needs(of fault: Fault) -> [Need] {
         let protections: Protections = relay(named: fault.subject)?.relay.protections ?? Protections()
         switch fault.kind {

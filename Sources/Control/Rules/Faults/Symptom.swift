@@ -59,8 +59,8 @@ struct Symptom: Sendable {
         }
     }
 
-    /// Returns `true` if this fault, which has no equipment, is the same as the other's failure. It was announced before
-    /// it could be traced, or by an earlier version.
+    /// Returns `true` if this fault, which has no equipment, is the same as the other's failure. It was announced
+    /// before it could be traced, or by an earlier version.
     private func hasNamed(_ failure: EquipmentFailure, of other: Symptom) -> Bool {
         let isSameCondition: Bool = fault.hasSameCondition(as: other.fault) && fault.isAbout(equipment: failure.name)
         if isSameCondition, failure.isOfSensor || failure.isAbsence { return true }

@@ -4,8 +4,8 @@ import Model
 // share these records, so the record cannot grow. This file translates it, and reads from the sentence what the record
 // has no field for: the incident, and the equipment of a fault that was not traced.
 
-// Earlier versions compare the place, and never show it. For them it is the fault's gateway. A failure adds lines to it:
-// its kind, name and board, its two times in milliseconds, and the sum of its flags.
+// Earlier versions compare the place, and never show it. For them it is the fault's gateway. A failure adds lines to
+// it: its kind, name and board, its two times in milliseconds, and the sum of its flags.
 extension Fault {
     private static let outageFlag: Int = 1
     private static let estimateFlag: Int = 2
@@ -40,8 +40,8 @@ extension Fault {
     }
 }
 
-/// Identifies an ``Incident`` that was announced. The records of its faults have no field for that, so they all have its
-/// headline as their sentence.
+/// Identifies an ``Incident`` that was announced. The records of its faults have no field for that, so they all have
+/// its headline as their sentence.
 struct IncidentID: Hashable, Sendable {
     fileprivate let headline: String
 

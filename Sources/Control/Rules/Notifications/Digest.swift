@@ -68,7 +68,8 @@ struct Digest {
         return (items, message)
     }
 
-    /// Returns the lines about faults. Only the last notification about each fault counts, and lasting faults come first.
+    /// Returns the lines about faults. Only the last notification about each fault counts, and lasting faults come
+    /// first.
     private func lines(aboutFaults items: [Item], isDated: Bool) -> [String] {
         let latest = items.reversed().flatMap { item in item.content.faults.map { (fault: $0, item: item) } }
             .distinct(by: \.fault.id)

@@ -4,9 +4,9 @@ import Model
 /// Records the last notification that was sent about each alarm and fault, and corrects one that is out of date.
 ///
 /// Both parts of a partition deliver the notifications that waited when it began, each at its own pace. So does a
-/// gateway that starts without its peers. A person may thus get `cleared` from one part, and then an older `active` from
-/// the other. The ledger therefore has a *record* of each part's last notification. After the merge, the holder of the
-/// notifier compares these records with the present state, and sends that state again if they differ.
+/// gateway that starts without its peers. A person may thus get `cleared` from one part, and then an older `active`
+/// from the other. The ledger therefore has a *record* of each part's last notification. After the merge, the holder of
+/// the notifier compares these records with the present state, and sends that state again if they differ.
 struct LastNotifications: Sendable {
     /// The delivery of one message.
     private struct Attempt: Sendable {

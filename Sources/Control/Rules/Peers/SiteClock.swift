@@ -41,8 +41,8 @@ struct SiteClock: Sendable {
         return corrected.isTrusted ? Offer(time: corrected.wall, isOwn: stamp.isTrusted) : nil
     }
 
-    /// Returns a problem for each present peer whose trusted clock differs from this gateway's. Only the gateway with the lower name
-    /// reports it.
+    /// Returns a problem for each present peer whose trusted clock differs from this gateway's. Only the gateway with
+    /// the lower name reports it.
     func problems(at stamp: Stamp, of name: String, presentPeers: [String]) -> [RuleProblem] {
         guard stamp.isTrusted else { return [] }
         return presentPeers.filter { name < $0 }.compactMap { peer in

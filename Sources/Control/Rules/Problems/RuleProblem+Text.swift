@@ -1,6 +1,7 @@
 import Model
 
-// The sentences of the problems. A ``Fault`` stores its sentence, and `FaultCodec.swift` says what is read back from that.
+// The sentences of the problems. A ``Fault`` stores its sentence, and `FaultCodec.swift` says what is read back from
+// that.
 extension RuleProblem {
     /// Returns the problem as the status shows it.
     ///

@@ -10,7 +10,8 @@ struct RelayGate {
         /// The state is sent only if the relay has not reported it. An `on` could cross the `off` of a peer, or that of
         /// the device.
         case unlessReported
-        /// The state is sent after a question and one timeout. Its answer would hide whether the relay was on until now.
+        /// The state is sent after a question and one timeout. Its answer would hide whether the relay was on until
+        /// now.
         case afterQuestion
         case held(RelayHold)
 

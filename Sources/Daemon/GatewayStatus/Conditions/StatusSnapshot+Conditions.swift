@@ -22,7 +22,8 @@ extension StatusSnapshot {
     /// The disk counts as hung if a commit takes longer.
     private static let hungDisk = Duration.seconds(5)
 
-    /// The conditions of the parts that read, store, upload and notify. The status lists them before those of the rules.
+    /// The conditions of the parts that read, store, upload and notify. The status lists them before those of the
+    /// rules.
     var conditionsOfParts: [Condition] {
         var conditions = alarmConditions + ringConditions
         conditions += brokers.compactMap(\.outage) + brokers.flatMap { $0.conditions(now: now) } + devices.conditions

@@ -95,8 +95,8 @@ struct ValueScreen: Sendable {
         }
     }
 
-    /// Returns `true` if its announced unit would make a counter of a value that is not announced as a total. In litres,
-    /// `rainwater_volume` would be taken for a meter, and its refills for consumption.
+    /// Returns `true` if its announced unit would make a counter of a value that is not announced as a total. In
+    /// litres, `rainwater_volume` would be taken for a meter, and its refills for consumption.
     private mutating func isCounterOnlyByUnit(_ metric: String, of device: DeviceID, _ announced: SeriesTraits) -> Bool
     {
         guard announced.kind == nil, let unit: String = announced.impliedUnit else { return false }

@@ -122,8 +122,8 @@ final class PublishSession: ConnectionOwner {
         }
     }
 
-    /// A broker acknowledges each message by itself. Without this pause, each acknowledgement would wake the thread, and
-    /// make room for only one further message.
+    /// A broker acknowledges each message by itself. Without this pause, each acknowledgement would wake the thread,
+    /// and make room for only one further message.
     private func gatherAcknowledgements() {
         _ = thread.wait(socket: -1, read: false, write: false, until: monotonicNow().advanced(by: .milliseconds(1)))
     }

@@ -96,8 +96,8 @@ extension World {
     /// The number of sends in which the gateway can upload its backlog to the sink that lacks most.
     ///
     /// A chunk with a bad reading is halved until that reading is alone, which takes two sends for each halving. For
-    /// example, in chunks of 8 readings each bad reading costs 6 more sends. A survivor may thus need thousands of sends
-    /// to one sink, one at a time, which take a quarter of an hour without any pause.
+    /// example, in chunks of 8 readings each bad reading costs 6 more sends. A survivor may thus need thousands of
+    /// sends to one sink, one at a time, which take a quarter of an hour without any pause.
     private func sendsNeeded(by gateway: SimulatedGateway) -> Int {
         let halvings = Int.bitWidth - (scenario.chunkReadings - 1).leadingZeroBitCount
         let counts = (gateway.core?.sinks ?? []).map { sink in

@@ -48,8 +48,8 @@ extension AlarmEvidence {
         return rule.command.isEmpty && rule.clearCommand.isEmpty && !isCatchingUp(at: time)
     }
 
-    /// Returns the earliest time at which an alarm that is not active needs a verdict without a further reading; `nil` for
-    /// never.
+    /// Returns the earliest time at which an alarm that is not active needs a verdict without a further reading; `nil`
+    /// for never.
     func deadline(silence: Duration?, hold: Duration, now: Duration) -> Duration? {
         if missed != nil || wasBeyondLimit { return now }
         return self.hold.start.map { $0 + hold }.orEarlier(silence.map { lastSignOfLife + deafTime + $0 })
