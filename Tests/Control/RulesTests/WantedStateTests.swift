@@ -156,6 +156,7 @@ import Testing
         #expect(site.conditions == ["relay-not-following"])
         site.relayAnswers = true
         site.step(.relay("heater", .presenceChanged))
+        site.run(1, at: 10)
         #expect(site.conditions.isEmpty)
     }
 
