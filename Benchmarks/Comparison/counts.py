@@ -108,7 +108,8 @@ class CountedGateway(Gateways):
 
 def measure(program: str, last_stage: int, rounds: int) -> Counts:
     with contextlib.ExitStack() as stack:
-        return CountedGateway(program, last_stage, stack).count(rounds)
+        counts = CountedGateway(program, last_stage, stack).count(rounds)
+    return counts
 
 
 def main() -> None:
