@@ -7,7 +7,8 @@ import Synchronization
 /// important ones. Further lines are counted, and their number is logged at the end of the window. Critical lines are
 /// always written.
 final class LogCeiling: Sendable {
-    /// Lines within one window: more than a healthy site writes in a day.
+    /// Lines within one window: more than a healthy site writes in a day. Warnings count apart from lesser lines, as
+    /// a flood of those would otherwise hide the warning that explains it.
     static let lines = 100
     /// Errors have a limit of their own, so that warnings do not suppress them. A site may have an error for each
     /// quarantined device.
@@ -17,6 +18,7 @@ final class LogCeiling: Sendable {
     private struct State {
         var since: MonotonicInstant
         var written = 0
+        var warnings = 0
         var errors = 0
         var held = 0
         var totals: [Logger.Level: UInt64] = [:]
@@ -70,6 +72,9 @@ final class LogCeiling: Sendable {
         case .error:
             state.errors += 1
             return state.errors <= Self.errors
+        case .warning:
+            state.warnings += 1
+            return state.warnings <= Self.lines
         default:
             state.written += 1
             return state.written <= Self.lines
@@ -82,6 +87,7 @@ final class LogCeiling: Sendable {
         defer {
             state.since = clock.now
             state.written = 0
+            state.warnings = 0
             state.errors = 0
             state.held = 0
         }

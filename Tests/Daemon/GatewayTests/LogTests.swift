@@ -82,6 +82,14 @@ struct LogTests {
         #expect(lines.all.count == LogCeiling.lines + 3 + LogCeiling.errors)
     }
 
+    @Test func `a flood of notices leaves room for a warning`() {
+        let log = log
+        for number in 0..<1000 { log.logger.notice("device \(number) is removed") }
+        log.logger.warning("a device is refused")
+        #expect(lines.all.count == LogCeiling.lines + 1)
+        #expect(lines.all.last == "a device is refused")
+    }
+
     @Test("Sources without suppressed lines are removed")
     func forgets() {
         let log = log
