@@ -772,7 +772,7 @@ components:
       type: object
       required: [state, others, warnings, waiting, stood_by, confirmed, taken_over, rescued, dropped, known, malformed]
       properties:
-        state: { type: string, description: 'away, listens, waits, alone or shares' }
+        state: { type: string, description: 'away: not connected; listens: peers process all messages; waits: for peers or their handover; alone: it processes all; shares: it processes its share' }
         others: { type: array, items: { type: string }, description: 'The gateways that share the messages now' }
         warnings: { type: array, items: { type: string } }
         waiting: { type: integer }
@@ -1076,7 +1076,7 @@ components:
         state: { enum: ['staying', 'emptying', 'leaving', 'left'] }
         readings: { type: integer, description: 'Those that are on no other gateway yet' }
         reason: { type: [string, 'null'], description: 'Why it may never be able to leave' }
-        not_copied: { type: integer }
+        not_copied: { type: integer, description: 'Readings that no peer has copied, if no gateway has a required upload' }
         not_uploaded: { type: object, additionalProperties: { type: integer }, description: 'Readings by upload, for those that are not required' }
         broker_unread: { type: boolean, description: 'The site''s broker on this board may have further messages' }
     Ledger:
@@ -1519,8 +1519,8 @@ components:
       properties:
         window_s: { type: number }
         segments: { type: integer }
-        readings_taken: { type: integer }
-        readings_given: { type: integer }
+        readings_taken: { type: integer, description: 'The readings that were replaced' }
+        readings_given: { type: integer, description: 'The summaries that replace them' }
     StatusHolding:
       type: object
       required: [readings, pending]
@@ -1550,7 +1550,7 @@ components:
         restored: { type: integer, description: 'Own ones among them that peers have restored' }
         lost: { type: integer, description: 'Own readings that are damaged and not restored' }
         scrub: { anyOf: [{ $ref: '#/components/schemas/StatusScrub' }, { type: 'null' }], description: 'Null if the ring is not scrubbed' }
-        expired: { type: integer }
+        expired: { type: integer, description: 'The readings that keep has removed since the start' }
         pending_percent: { type: integer, description: 'The share of the ring that is not uploaded yet' }
         downsampling: { anyOf: [{ $ref: '#/components/schemas/StatusDownsampling' }, { type: 'null' }] }
         set_aside: { type: integer }
