@@ -125,7 +125,7 @@ RULES = """
 class Board(Gateway):
     """A gateway that reads SenML, in which readings have units and times of their own."""
 
-    def __init__(self, name: str, more: str, ring_size: str = "64 MiB", device_keys: str = "") -> None:
+    def __init__(self, name: str, more: str, ring_size: str = "64 MiB", device_keys: str = "", web_host: str = "127.0.0.1") -> None:
         self.name, self.is_secure = name, True
         self.port, self.inlet, self.web_port = free_port(), free_port(), free_port()
         self.socket = str(folder / f"{name}.sock")
@@ -142,7 +142,7 @@ class Board(Gateway):
             [api]
             socket = "{self.socket}"
             listen = "127.0.0.1:{self.port}"
-            web_listen = "127.0.0.1:{self.web_port}"
+            web_listen = "{web_host}:{self.web_port}"
             {SECURE}{more}""")
         self.start()
 
@@ -179,7 +179,7 @@ class Board(Gateway):
 
 class Greenhouse:
     def __init__(self, addresses: list[str] | None = None) -> None:
-        """The gateways meet at `addresses`, or else on loopback."""
+        """The gateways are at `addresses`, or else on loopback. The browser reaches only loopback, so north serves the web UI there."""
         fix_date(TODAY)
         self.relays, self.sensors = Relays(), sensors()
         ports = [free_port() for _ in range(3)]
@@ -193,7 +193,7 @@ class Greenhouse:
             subprocess.run([program, "key", "generate", folder / "cluster.key"], check=True, capture_output=True)
             cluster += 'key_file = "cluster.key"\n'
         self.boards = [
-            Board(name, f'{cluster}listen = "{host}:{port}"\n' + toml.replace("NAME", name))
+            Board(name, f'{cluster}listen = "{host}:{port}"\n' + toml.replace("NAME", name), web_host="127.0.0.1" if name == "north" else host)
             for name, host, port in zip(["north", "south", "shed"], hosts, ports, strict=True)
         ]
         wait_until_settled(self.boards)
@@ -210,6 +210,8 @@ class Greenhouse:
     def fill_all(self, hours: float) -> None:
         for index, device in enumerate(self.sensors):
             self.fill(device, self.boards[index % 3], hours, silent_hours=5 * (device == "soil-12"))
+            # Rules that fall behind skip readings, and nothing shows how far behind they are.
+            time.sleep(1)
 
     def name_devices(self, only: list[str] | None = None) -> None:
         names = {device: (name, group) for device, (name, group, _) in self.sensors.items()}
