@@ -115,7 +115,7 @@ def measure(program: str, last_stage: int, rounds: int) -> Counts:
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("programs", nargs="+", help="programs or Debian packages")
-    parser.add_argument("--rounds", type=int, default=5, help="how often each of the 1,000 sensors reports while it is counted")
+    parser.add_argument("--rounds", type=int, default=20, help="how often each of the 1,000 sensors reports while it is counted")
     options = parser.parse_args()
     if options.rounds < 1:
         parser.error("--rounds must be at least 1")
