@@ -9,12 +9,12 @@ struct SystemDriver: LocalDriver {
     let interval: Duration
     var root = ""
 
-    private static let lookInterval = Duration.seconds(1)
+    private static let pollInterval = Duration.seconds(1)
 
     func run(_ port: any LocalPort) async throws {
         let alarm = Self.supplyAlarm(root: root)
         // The firmware's flag is cleared every 2 s, so a short dip is kept until the next reading.
-        let looks = alarm == nil ? 1 : Int((interval / Self.lookInterval).rounded(.up))
+        let looks = alarm == nil ? 1 : Int((interval / Self.pollInterval).rounded(.up))
         var turn = 0
         var hasDipped = false
         try await port.every(interval / looks) {

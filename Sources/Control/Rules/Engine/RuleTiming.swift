@@ -18,7 +18,7 @@ package enum RuleTiming {
     static let longestTakeover: Duration = .seconds(10)
     /// A board is in touch with its network while the answers are no further apart. A takeover pauses the polls.
     static let longestAnswerGap: Duration = longestTakeover
-    /// For so long, a new holder still announces a violation that began and ended while nobody decided.
+    /// The time in which a new holder still announces a violation that began and ended while nobody decided.
     static let missedViolationMemory: Duration = longestTakeover
     /// A reading is live if it reaches the rules within this time. A commit is faster, and a takeover is slower.
     static let liveReadingAge: Duration = .seconds(3)
@@ -27,7 +27,7 @@ package enum RuleTiming {
 
     /// A relay that has not followed for this long has a fault.
     static let relayPatience: Duration = .seconds(30)
-    /// For so long, the new holder of a running relay waits for its answer. That wait must not become a fault.
+    /// The time that the new holder of a running relay waits for its answer. That wait must not become a fault.
     static let takeoverQuestionTime: Duration = relayPatience * 2 / 3
 
     // MARK: Faults

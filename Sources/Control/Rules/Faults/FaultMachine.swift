@@ -13,7 +13,7 @@ struct FaultMachine: Sendable {
     /// A gateway reports lost messages for this time. The fault lasts as long if that gateway dies.
     private static let lossTime: Duration = .seconds(86_400)
 
-    /// For each notifier, the notified faults that are over, with the time at which each has ended.
+    /// The notified faults that are over, by notifier, with the time at which each has ended.
     private(set) var recoveries: [DutyID: [Fault.ID: Duration]] = [:]
     private var history: DutyHistory = DutyHistory()
 
@@ -55,7 +55,7 @@ struct FaultMachine: Sendable {
 
 /// What a gateway remembers of its peers and their duties, to tell the end of a fault from a change of its reporter.
 struct DutyHistory: Sendable {
-    /// For each shared relay, the gateway that holds its duty, and since when it is that one.
+    /// The gateway that holds the duty of each shared relay, and the time at which it took that duty.
     private var holders: [String: (gateway: String?, since: Duration)] = [:]
     /// All peers that the duties have known in this run. A peer of an early version has no duties, and is never here.
     private var formerPeers: Set<String> = []

@@ -17,7 +17,7 @@ struct FaultRecorder: Sendable {
     /// `true` if the last check has found more faults than fit into the ledger.
     private(set) var isOverLimit: Bool = false
     private var lastCheckAt: Duration = .zero
-    /// For each entry of this gateway, the last check at which its fault lasted.
+    /// The time of the last check that found each fault of this gateway.
     private var lastSeenAt: [RuleLedger.EntryID: Duration] = [:]
 
     /// Returns `false` for a fault of this gateway that the last check has not found.

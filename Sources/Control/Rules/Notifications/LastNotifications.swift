@@ -20,7 +20,7 @@ struct LastNotifications: Sendable {
     /// The record of an end is kept for a partition of this length. No budget has a longer period.
     private static let recordLifetime: Duration = .seconds(86_400)
 
-    /// For each notifier, the message that this gateway is delivering.
+    /// The message that this gateway is delivering, by notifier.
     private var attempts: [DutyID: Attempt] = [:]
 
     /// Returns `true` if this gateway has tried to report that it is cut off, without success so far. The notifier

@@ -61,9 +61,9 @@ struct NotificationNotes: Hashable, Sendable {
         case silence
     }
 
-    /// For how long the faults had lasted when the notification was made, in whole seconds.
+    /// The duration of the faults when the notification was made, in whole seconds.
     var lasted: Duration?
-    /// For how long the end of faults has waited after their repair, in whole seconds.
+    /// The delay between the repair of the faults and this notification, in whole seconds.
     var waited: Duration?
     /// The sentences about the faults that last, in a notification about the end of others.
     var stillWrong: String?

@@ -34,7 +34,7 @@ struct TripMachine: Sendable {
     private var voltageTrips: Int = 0
     /// When a voltage trip ends whose error is over.
     private var voltageTripEndsAt: Duration?
-    /// For how long the relay has run since the end of the last pause.
+    /// The time that the relay has run since the end of the last pause.
     private var runTime = Duration.zero
     /// The last step in which the relay was on, if that was the step before this one.
     private var countedAt: Duration?

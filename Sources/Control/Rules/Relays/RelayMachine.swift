@@ -29,7 +29,7 @@ struct RelayMachine: Sendable {
     private var unserved: UnservedDemands = UnservedDemands()
     /// The records of ``RelayNames`` that were last checked. A peer may bring older ones of this gateway.
     private var checkedNames: [RuleLedger.EntryID] = []
-    /// For each relay, since when a peer has had other protections for it, or another group of relays.
+    /// The time since which a peer has had other protections or another group of relays, by relay.
     private var peersDifferSince: [String: Duration] = [:]
 
     /// Returns `true` if this run has entered at most one state for each relay, and one run for each control.

@@ -6,7 +6,7 @@ import Model
 struct UnservedDemands: Sendable {
     private static let commandInterval = Duration.seconds(10)
 
-    /// For each unserved demand, since when it is unserved, and when it was last tried as a command.
+    /// The time since which each demand is unserved, and the time at which it was last tried as a command.
     private var waiting: [RuleLedger.EntryID: (since: Duration, triedAt: Duration)] = [:]
 
     /// Tries the unserved demands as commands, and removes the obsolete ones. Returns those that have waited too long.

@@ -19,7 +19,7 @@ struct IndexTask: Sendable {
     /// In less room, files would be removed as soon as they are written.
     private static let leastSize = 16 << 20
     /// Nothing announces a missing file, or less free space.
-    private static let lookInterval = Duration.seconds(10)
+    private static let pollInterval = Duration.seconds(10)
     private static let shortestPause = Duration.seconds(2)
     private static let longestPause = Duration.seconds(3600)
 
@@ -62,7 +62,7 @@ struct IndexTask: Sendable {
                 return (planner, job)
             }
             guard let job else {
-                guard await changes.next(every: Self.lookInterval) else { return }
+                guard await changes.next(every: Self.pollInterval) else { return }
                 continue
             }
             let outcome = index.perform(job, on: history.disk)

@@ -17,7 +17,7 @@ struct Housekeeping: Sendable {
     private static let interval = Duration.seconds(5)
     /// Uploads and schedules wait for the time.
     private static let intervalWithoutTime = Duration.seconds(1)
-    private static let lookInterval = Duration.seconds(60)
+    private static let pollInterval = Duration.seconds(60)
 
     let context: GatewayContext
     let clock: SystemClock
@@ -41,10 +41,10 @@ struct Housekeeping: Sendable {
             zone.check(on: files.thread)
             // The memory that a start, a burst or a query has freed returns to the system.
             ProcessMemory.trimHeap()
-            guard lastLook.duration(to: clock.now) >= Self.lookInterval else { continue }
+            guard lastLook.duration(to: clock.now) >= Self.pollInterval else { continue }
             lastLook = clock.now
             quietSeries.save(from: await context.core.read { $0 })
-            await signsOfLife.save(unlessStoredWithin: Self.lookInterval)
+            await signsOfLife.save(unlessStoredWithin: Self.pollInterval)
             files.checkPresence()
             await logOverdueRejections()
         }

@@ -23,7 +23,7 @@ actor RuleRunner {
     private static let publishedAlarms = 64
     /// The engine answers a ticket earlier, unless its task has ended.
     private static let answerLimit = Duration.seconds(10)
-    private static let lookInterval: Duration = .seconds(1)
+    private static let pollInterval: Duration = .seconds(1)
     private static let setpointInterval = Duration.milliseconds(250)
 
     /// Sent when the alarms, relays or notifications have changed.
@@ -51,7 +51,7 @@ actor RuleRunner {
     private var protectedRelays: [String] = []
     private var delegated: Set<String> = []
     private var setpoints: [String: String] = [:]
-    private var lastLook = Duration.zero
+    private var lastPoll = Duration.zero
     private var published: (revision: UInt64?, json: [UInt8], connections: Set<Publishers.Connection>) = (nil, [], [])
 
     private var context: GatewayContext { site.surroundings.context }
@@ -215,7 +215,7 @@ actor RuleRunner {
         if !reconnected.isEmpty, !isSite || site.duties.machine.presentPeers.isEmpty {
             step(.inputs(reconnected.map { .missedChange($0.device, metric: nil, $0.at) }))
         }
-        await lookAround()
+        await pollInputs()
         step(.tick)
         delegateCommands()
         publishAlarms()
@@ -223,15 +223,15 @@ actor RuleRunner {
 
     /// Gives the engine what no event announces, once a second: the links of the relays, and the copies in the ring.
     /// Call it just before a tick, which these events would otherwise ask for.
-    private func lookAround() async {
+    private func pollInputs() async {
         let needsRing: Bool = engine.needsRing(hasOutsiders: ring.hasOutsiders, at: context.clock.stamp)
         guard needsRing || !relays.isEmpty else { return }
-        if context.clock.uptime - lastLook >= Self.lookInterval {
-            lastLook = context.clock.uptime
+        if context.clock.uptime - lastPoll >= Self.pollInterval {
+            lastPoll = context.clock.uptime
             if !relays.isEmpty { stepWithoutTimer(.readiness(control.notReadyReasons)) }
             if needsRing { stepWithoutTimer(.ring(await ring.snapshot())) }
         }
-        ticks.wake(by: MonotonicInstant(uptime: lastLook + Self.lookInterval))
+        ticks.wake(by: MonotonicInstant(uptime: lastPoll + Self.pollInterval))
     }
 
     private func delegateCommands() {

@@ -22,7 +22,7 @@ struct RetainedTopics: Sendable {
     private var topics: LocalTopics { LocalTopics(names: context.names, publishers: context.publishers) }
 
     /// Only values of a site become overdue, and only peers become absent.
-    private var lookInterval: Duration? {
+    private var pollInterval: Duration? {
         let configuration = context.configuration
         if configuration.site != nil { return .milliseconds(500) }
         return configuration.cluster == nil || topics.links.isEmpty ? nil : .seconds(1)
@@ -37,7 +37,7 @@ struct RetainedTopics: Sendable {
         let changes = Changes(
             of: [context.publishers.changes, site.duties.changes, context.sharedCatalogue.changes],
             clock: context.clock)
-        while await changes.next(every: lookInterval) {
+        while await changes.next(every: pollInterval) {
             let retiredNow: Set<DeviceID> = Set(context.sharedCatalogue.retirements.all.keys)
             if exchange(&retired, with: retiredNow) != retiredNow { repairs = [:] }
             let absent = await context.core.read { $0.absentGateways }

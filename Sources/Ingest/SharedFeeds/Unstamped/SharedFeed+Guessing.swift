@@ -4,7 +4,7 @@ import Model
 
 // Gateways share a broker without stamps as follows.
 //
-// On a shared broker, the owner reports durable messages by a 64-bit hash of route, topic and payload. It cannot
+// The owner of a topic reports its durable messages by a 64-bit hash of route, topic and payload. It cannot
 // identify them by time, because two gateways may be seconds apart. The other gateways acknowledge each message at
 // once, and keep it in memory until it is reported. The next gateway in rank processes those messages if the owner
 // dies, loses the broker or removes the route, or if a report is long overdue.
@@ -16,8 +16,8 @@ import Model
 //
 // - A connection to RabbitMQ ends. Duplicated: those of the last `commit_window`, because RabbitMQ assigns new ids.
 // - A renamed gateway reads its old session. Duplicated: those published meanwhile.
-// - You change a device's `topic`, `id` or `device_path`. Duplicated: all, until every gateway has the change.
-// - You add or remove a topic filter that overlaps another. Duplicated: the queued ones of a removed filter; with
+// - An edit changes a device's `topic`, `id` or `device_path`. Duplicated: all, until every gateway has the change.
+// - A topic filter that overlaps another is added or removed. Duplicated: the queued ones of a removed filter; with
 //   brokers other than mosquitto, perhaps the first one of a new filter.
 // - An owner dies or loses its connection. Duplicated: those that it has stored but not reported: 250 ms (at most 64
 //   messages and one commit), plus the network's delay.

@@ -166,7 +166,7 @@ extension World {
         process.ticks += 1
         followMembers(of: gateway, process)
         if let due = process.duties.nextTick, due <= uptime(gateway) { step(gateway, duties: .tick) }
-        if process.ticks.isMultiple(of: 4) { lookAround(from: gateway, process, site) }
+        if process.ticks.isMultiple(of: 4) { pollInputs(from: gateway, process, site) }
         let hasNewDuties: Bool =
             exchange(&process.dutyRevision, with: process.duties.revision) != process.duties.revision
         if hasNewDuties || process.engine.nextTick <= uptime(gateway) { step(gateway, rules: .tick) }
@@ -190,7 +190,7 @@ extension World {
     }
 
     /// Gives the rules what the daemon looks up once a second.
-    private func lookAround(from gateway: SimulatedGateway, _ process: RuleProcess, _ site: PlantSite) {
+    private func pollInputs(from gateway: SimulatedGateway, _ process: RuleProcess, _ site: PlantSite) {
         let hasLink = site.broker(for: gateway.index) != nil
         let unreached = site.plant.networkDevices.filter { $0.usesMQTT && !hasLink }.map {
             (process.name(of: $0), "the broker does not answer")

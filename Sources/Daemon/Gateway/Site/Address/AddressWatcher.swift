@@ -26,7 +26,7 @@ final class AddressWatcher: Sendable {
     private static let conditionPatience = Duration.seconds(15)
     private static let askInterval = Duration.seconds(2)
     /// Nothing announces that keepalived has moved the address.
-    private static let lookInterval = Duration.milliseconds(250)
+    private static let pollInterval = Duration.milliseconds(250)
 
     /// Has an element when a sensor has answered a gateway that has no peers.
     let answers = Mailbox<Void>(capacity: 1, overflow: .dropNewest)
@@ -86,7 +86,7 @@ final class AddressWatcher: Sendable {
         defer { _ = clients.takeAnswer() }
         var hasAddress = false
         let changes = site.configurationChanges()
-        while await changes.next(every: hasAddress ? Self.lookInterval : nil) {
+        while await changes.next(every: hasAddress ? Self.pollInterval : nil) {
             let configuration = site.context.configuration
             let now = site.clock.uptime
             if !hasAddress { state.withLock { $0.changedAt = now } }

@@ -22,7 +22,7 @@ final class BrokerWatcher: Sendable {
     }
 
     private static let logTopic = "$SYS/broker/log/N"
-    private static let lookInterval = Duration.seconds(10)
+    private static let pollInterval = Duration.seconds(10)
 
     private let site: SiteSurroundings
     private let state = Mutex(State())
@@ -71,7 +71,7 @@ final class BrokerWatcher: Sendable {
         var knownSensors: [BrokerUser] = []
         var wasHolder = false
         let changes = site.configurationChanges()
-        while await changes.next(until: settings == nil ? nil : MonotonicInstant(uptime: lookedAt + Self.lookInterval))
+        while await changes.next(until: settings == nil ? nil : MonotonicInstant(uptime: lookedAt + Self.pollInterval))
         {
             let configuration = site.context.configuration
             let wanted = configuration.ownBroker.map(Self.settings)
@@ -81,7 +81,7 @@ final class BrokerWatcher: Sendable {
                 state.withLock { $0 = State() }
                 running = wanted.map(connect)
             }
-            guard let settings, site.clock.uptime - lookedAt >= Self.lookInterval else { continue }
+            guard let settings, site.clock.uptime - lookedAt >= Self.pollInterval else { continue }
             lookedAt = site.clock.uptime
             let (address, peers) = (configuration.site?.address?.host, peers())
             let clients = BrokerConnection.all(port: settings.port).filter { !peers.contains($0.remoteHost) }

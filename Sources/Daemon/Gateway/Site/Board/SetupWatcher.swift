@@ -62,7 +62,7 @@ final class SetupWatcher: Sendable {
 
     /// Longer than the start of keepalived.
     private static let leasePatience = Duration.seconds(15)
-    private static let lookInterval = Duration.seconds(15)
+    private static let pollInterval = Duration.seconds(15)
     /// Between two looks for the answer of the unit.
     private static let answerInterval = Duration.milliseconds(250)
     private static let repairWarningTime = Duration.seconds(86_400)
@@ -182,7 +182,7 @@ final class SetupWatcher: Sendable {
             let isFaulty = before.look.setupFault != nil || before.look.interfaceFault != nil
             var look = before.look
             if answer != nil || edition != before.edition
-                || now - lookedAt >= (isFaulty ? .seconds(1) : Self.lookInterval)
+                || now - lookedAt >= (isFaulty ? .seconds(1) : Self.pollInterval)
             {
                 look = await self.look()
                 lookedAt = now
