@@ -4,8 +4,7 @@ package import Model
 package struct SegmentHeader: Hashable, Sendable {
     package let store: StoreID
     package let kind: SegmentKind
-    /// Number of segments that this ring had opened up to this one. It orders the segments, and increases with each
-    /// reuse of one.
+    /// It increases with each segment that the ring opens, and so orders the segments. Numbers may be skipped.
     package let generation: UInt64
     /// Index of the segment in the ring when it was written.
     package let index: Int

@@ -19,7 +19,7 @@ package struct RingLog: Sendable {
     /// refused to sync, until a sync succeeds. During that time nobody may be told that this ring holds the readings.
     package internal(set) var isRecoveryDurable = true
     var segments: [Segment]
-    /// Generation of the newest segment.
+    /// The next segment that is opened gets the generation after this one.
     var generation: UInt64 = 0
     var hot: Head?
     var cold: Head?

@@ -31,6 +31,49 @@ struct CrashTests {
         }
     }
 
+    @Test func `a block that reached the disk without its segment's header is not read when the segment is reused`()
+        throws
+    {
+        var options = smallOptions()
+        options.backgroundBytes = smallGeometry.segmentBytes
+        let rig = try Rig(segments: 12, options: options)
+        let block = try secondBlockOfReusedSegment(rig)
+        try rig.disk.write(block.bytes, at: block.position)
+        try rig.cutPower { _ in true }
+        // The segment is reused within these commits.
+        for _ in 0..<smallGeometry.segmentUnits {
+            rig.uptime += 1_000_000
+            try rig.append([reading("after", .number(1), at: rig.uptime)])
+            rig.commitAll()
+            let later = Rig(forking: rig)
+            try later.cutPower { _ in true }
+            later.check()
+            #expect(!later.report.findings.contains { if case .chainBroken = $0 { true } else { false } })
+        }
+    }
+
+    /// Commits and merges until a plan writes a header and several blocks to a segment that was used before. Returns
+    /// the second block, and performs none of that plan.
+    private func secondBlockOfReusedSegment(_ rig: Rig) throws -> (position: Int, bytes: [UInt8]) {
+        let size = smallGeometry.segmentBytes
+        var block: (position: Int, bytes: [UInt8])?
+        for _ in 0..<1000 where block == nil {
+            rig.uptime += 1_000_000
+            for _ in 0..<400 {
+                try rig.append([reading("a", .number(.random(in: 0..<1, using: &rig.random)), at: rig.uptime)])
+            }
+            if let work = rig.ring.maintenance() { rig.note(rig.ring.finished(work.perform(on: rig.disk))) }
+            let plan = try #require(rig.makeWritePlan())
+            for header in plan.writes where header.position.isMultiple(of: size) {
+                let writes = plan.writes.filter { $0.position / size == header.position / size }
+                let old = SegmentHeaderState.read(try rig.disk.read(at: header.position, count: Geometry.headerBytes))
+                if writes.count > 2, old != .blank { block = writes[2] }
+            }
+            if block == nil { rig.finish(plan, plan.perform(on: rig.disk)) }
+        }
+        return try #require(block)
+    }
+
     @Test(arguments: [2])
     func `a power cut at any commit, with any subset of its sectors on the medium, loses nothing acknowledged`(
         at stop: Int

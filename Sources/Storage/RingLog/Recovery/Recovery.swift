@@ -24,6 +24,9 @@ struct Recovery {
     var report = RecoveryReport()
     private var found: [Found] = []
 
+    /// A start skips fewer generations than this. Their 64 bits then last for 2^40 starts.
+    private static let maxGenerationSkip: UInt64 = 1 << 24
+
     /// A segment that is in use.
     struct Found {
         let segment: Int
@@ -56,6 +59,7 @@ struct Recovery {
     private var geometry: Geometry { options.geometry }
     private var count: Int { min(disk.size / geometry.segmentBytes, Geometry.maxSegments) }
 
+    /// - Parameter newStore: A random id, which a new ring gets.
     mutating func run(newStore: StoreID) throws(RingError) -> RingLog {
         guard count >= Geometry.fewestSegments else { throw .tooSmall(segments: count) }
         let isSettled = isReadOnly || syncBeforeReading()
@@ -88,6 +92,9 @@ struct Recovery {
         ring.isRecoveryDurable = isSettled
         if isSettled && !isReadOnly { ring.resume(found) }
         if !isReadOnly {
+            // A power cut may have left blocks of the next generations without their header. They must never pass for
+            // blocks of this process. Nothing on the disk counts such attempts, so the distance is random.
+            ring.generation += newStore.low % Self.maxGenerationSkip
             ring.freeEmpty()
             ring.makeRoomAtStart()
         }
