@@ -58,12 +58,14 @@ struct MarkTable: Sendable {
         return marks.contains { Self.packed($0, slot) == newest }
     }
 
-    /// Returns `true` if the mark is new.
+    /// Makes the mark the newest one, and returns `true` if it was unknown. A broker that reuses its message ids can
+    /// send a new message whose mark equals an old one.
     mutating func append(_ mark: DeliveryMark) -> Bool {
         let packed = Self.packed(mark, slot(of: mark.session))
-        guard known.insert(packed).inserted else { return false }
+        let isNew = known.insert(packed).inserted
+        if !isNew, let place = order.lastIndex(of: packed) { order.remove(at: place) }
         order.append(packed)
-        return true
+        return isNew
     }
 
     /// Removes all but `count` marks, see ``newest(_:)``.

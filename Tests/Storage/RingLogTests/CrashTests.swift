@@ -74,6 +74,20 @@ struct CrashTests {
         return try #require(block)
     }
 
+    @Test func `a mark that equals one from long ago survives a restart as a new one does`() throws {
+        let rig = try Rig()
+        let marks = (0..<300).map { DeliveryMark(session: "local", message: UInt16($0), hash: 1) }
+        for mark in marks + [marks[0]] { try rig.append([reading("a", .flag(true), at: rig.uptime)], mark: mark) }
+        // A start reads only the newest two segments, which repeat the newest 128 marks.
+        for _ in 0..<3 * smallGeometry.segmentUnits {
+            try rig.append([reading("a", .flag(true), at: rig.uptime)])
+            rig.commitAll()
+        }
+        try rig.cutPower { _ in true }
+        #expect(rig.ring.isDurable(marks[0]))
+        #expect(!rig.ring.isDurable(marks[1]))
+    }
+
     @Test(arguments: [2])
     func `a power cut at any commit, with any subset of its sectors on the medium, loses nothing acknowledged`(
         at stop: Int

@@ -175,7 +175,8 @@ extension RingLog {
                 }
             }
             // Repeated marks are older than those of the segment's own readings, wherever they are in the segment.
-            for mark in repeated + marks { records.remember(mark) }
+            for mark in repeated where !records.marks.contains(mark) { records.remember(mark) }
+            for mark in marks { records.remember(mark) }
             guard isAnyDamaged else { continue }
             readable.formUnion(marks)
             followsDamage = followsDamage || scan.isDamaged
