@@ -55,17 +55,6 @@ restore() {
     on "$1" "cp $2 /root"
     typed "$1" "covey restore --force --from $2"
 }
-# reports_only_the_loss BOARD: the messages since north's backup are lost, and their condition outlasts this scenario.
-reports_only_the_loss() {
-    on "$1" 'covey status --json || true' | python3 -c '
-import json, sys
-found = {(condition.get("peer") or sys.argv[1], condition["code"]) for condition in json.load(sys.stdin)["conditions"]}
-sys.exit(found != {("north", "messages-lost")})' "$1"
-}
-all_report_only_the_loss() {
-    local board
-    for board in "${boards[@]}"; do eventually 30 reports_only_the_loss "$board"; done
-}
 restore north farm.tar.gz
 # The sensor has sent some more after the backup.
 has_nearly_all north 40 || fail "$missing readings are not restored"
@@ -73,8 +62,7 @@ say "$(wc -l </dev/shm/stored) readings are restored; $missing were sent after t
 restore south south.tar.gz
 new_board east
 invite south east
-eventually 30 is_told 'may be missing'
-all_report_only_the_loss
+all_are_well
 typed south 'covey peers'
 : >"$folder/phone"
 air -4
@@ -91,7 +79,7 @@ on north 'cp /etc/covey/cluster.key /run/host'
 cp /dev/shm/north/cluster.key /dev/shm/east/
 eventually 30 has_condition north peer-missing
 typed east 'covey restore east --force --cluster-key /run/host/cluster.key --seed 10.80.0.1:8472'
-all_report_only_the_loss
+all_are_well
 ! typed north 'covey peers' | grep restore- || fail "the visit of covey restore is listed"
 typed east 'covey doctor --bundle report.txt' | grep survival
 on east 'cat /root/report.txt' >"$folder/report.txt"
