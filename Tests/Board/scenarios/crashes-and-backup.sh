@@ -55,6 +55,7 @@ restore() {
     on "$1" "cp $2 /root"
     typed "$1" "covey restore --force --from $2"
 }
+: >"$folder/phone"
 restore north farm.tar.gz
 # The sensor has sent some more after the backup.
 has_nearly_all north 40 || fail "$missing readings are not restored"
@@ -64,7 +65,7 @@ new_board east
 invite south east
 all_are_well
 typed south 'covey peers'
-: >"$folder/phone"
+! is_told 'ALARM frost' || fail "the frost that had ended before the backup was notified"
 air -4
 eventually 30 is_told 'ALARM frost'
 eventually 10 python3 "$here/browser.py" "$link" site-air

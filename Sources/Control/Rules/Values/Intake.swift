@@ -70,10 +70,13 @@ struct Intake: Sendable {
     }
 
     /// Returns the newest stored value of each of those series. A series is left out if its newest reading is that of a
-    /// gateway which decides its alarms itself.
+    /// gateway which decides its alarms itself, or may be one that is listed under another board.
     func newestValues(in ring: RingSnapshot, gateway: String, at stamp: Stamp) -> [Observation] {
         let ascending: [RingSnapshot.Entry] = ring.latest.sorted { $0.time < $1.time }
-        return ascending.reversed().distinct(by: \.source.description).filter {
+        func subject(_ entry: RingSnapshot.Entry) -> String {
+            (entry.mayBeOfSite ? SiteSeries(entry.source.series, board: nil) : entry.source).description
+        }
+        return ascending.reversed().distinct(by: subject).filter {
             $0.storer != .outsider && [nil, gateway].contains($0.source.board)
         }.map { entry in
             var observation: Observation = entry.observation(at: stamp)

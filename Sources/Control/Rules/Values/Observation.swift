@@ -97,6 +97,9 @@ package struct RingSnapshot: Sendable {
         package var isOfThisBoot = false
         /// `true` if its source has ended the value since, as by a last will.
         package var hasEnded: Bool = false
+        /// `true` if the series may be the site's. The source then still has a board if that gateway has not said which
+        /// devices are its own, as after a restore.
+        package var mayBeOfSite: Bool = false
 
         package init(_ source: SiteSeries, _ value: Value, quality: Quality, time: UnixTime, storer: Storer) {
             self.source = source

@@ -53,6 +53,7 @@ actor RingReader {
                 storer: storer)
             entry.isOfThisBoot = storer == .thisGateway && ofThisBoot.contains(item.series)
             entry.hasEnded = hasEnded
+            entry.mayBeOfSite = storer == .member && context.names.isCommon(item.series.device, storedBy: gateway)
             return entry
         }
         let (own, ofPeers) = await context.core.read { ($0.latest.activeAlarms, $0.peerAlarms) }
