@@ -72,7 +72,8 @@ def correct_and_undo(start, count):
         target = f"/v1/corrections?series=house-one/temperature&action=leave-out&since={since}&until={since + 2 * HOUR * 1000}"
         made = json.load(gateway.request("POST", target, is_local=True))
         assert "id" in made, made
-        assert gateway.request("DELETE", f"/v1/corrections/{made['id']}", is_local=True).status == 200
+        response = gateway.request("DELETE", f"/v1/corrections/{made['id']}", is_local=True)
+        assert response.status == 200, (number, response.read())
 
 
 def first_month():

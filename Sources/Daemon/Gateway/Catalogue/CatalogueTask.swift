@@ -86,8 +86,9 @@ struct CatalogueTask: Sendable {
     }
 
     /// Corrections share this bucket, so gateways of version 0.2 keep them and pass them on.
-    func readRetirements() async {
-        guard let entries = try? await control.retirements.entries() else { return }
+    func readRetirements() async { await control.retirements.refreshCopy { adoptRetirements(from: $0) } }
+
+    private func adoptRetirements(from entries: [(key: String, text: String)]) {
         let all = entries.compactMap { key, text in
             DeviceID(bucketKey: key).flatMap { device in Retirement(json: text).map { (device, $0) } }
         }

@@ -26,11 +26,11 @@ struct AdjustmentTask: Sendable {
     func run() async throws { try await bucket.follow { await update() } }
 
     func update() async {
-        guard let entries = try? await bucket.entries(), live.adopt(Self.read(entries)) else {
-            return
+        await bucket.refreshCopy { entries in
+            guard live.adopt(Self.read(entries)) else { return }
+            site.reconfigure()
+            store.apply([Self.record(of: entries)])
         }
-        site.reconfigure()
-        store.apply([Self.record(of: entries)])
     }
 
     static func record(of entries: [(key: String, text: String)]) -> KeyValueWrite {

@@ -15,6 +15,7 @@ final class BuiltInBucket: Sendable {
     private let isInUse: Atomic<Bool>
     private let changes = Atomic(0)
     private let firstUse = Mailbox<Void>(capacity: 1, overflow: .refuse)
+    private let turn: AsyncLock = AsyncLock()
 
     init(
         _ name: String, of configuration: GatewayConfiguration, files: DataDirectory, link: ControlLink,
@@ -46,6 +47,15 @@ final class BuiltInBucket: Sendable {
         return try await perform(StateRequest(.list, BucketKey(""))).entries.compactMap { entry in
             entry.text.map { (entry.key.description, $0) }
         }
+    }
+
+    /// Gives the entries to `update`, which replaces a copy of them. Calls take turns, so that a slow one cannot replace
+    /// later entries by earlier ones. Does nothing if the bucket cannot be read.
+    func refreshCopy(_ update: ([(key: String, text: String)]) async -> Void) async {
+        await turn.enter()
+        defer { turn.leave() }
+        guard let entries: [(key: String, text: String)] = try? await entries() else { return }
+        await update(entries)
     }
 
     /// Returns when the change is in effect, and durable unless the disk fails. `nil` deletes the key.
