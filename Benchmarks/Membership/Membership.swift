@@ -8,8 +8,9 @@ import TestKit
 /// Usage: `membership-benchmark [SECONDS [KILLS [SIZE…]]]`; needs root.
 @main
 struct Membership {
-    /// Seconds until a new cluster is at rest.
-    private static let settling = 90
+    /// Seconds until a new cluster is at rest. New peers compare their statistics at pauses that double. The streams of
+    /// the round at 254 s are closed by then, and the next round is at 510 s.
+    private static let settling = 390
     /// Length of every phase without kills.
     let seconds: Double
     let kills: Int
@@ -94,7 +95,6 @@ struct Membership {
             Set(words.filter { $0.kind == .joined }.map { $0.observer * size + $0.subject }).count == size * (size - 1)
         }
         guard isWhole else { throw ChildFailure(description: "\(contender) of \(size): not all nodes know each other") }
-        // The gossip of the start must be over, and its streams closed, which covey does after a minute.
         try await Task.sleep(for: .seconds(Self.settling))
         var result = Result()
         try await idle(clan, &result)
