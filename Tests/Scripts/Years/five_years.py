@@ -88,7 +88,10 @@ def peak_memory():
 
 def check_bounds():
     until("the table has its size", lambda: len(device_ids(gateway)) <= DEVICES)
-    until("the topics are deleted", lambda: len(retained.topics) <= DEVICES * SERIES_OF_A_CAR + 16)
+    # A restart would forget the deletions that still wait.
+    cars = {device for device in device_ids(gateway) if device.startswith("radio-")}
+    until("only these cars have topics", lambda: {topic.split("/")[2] for topic in retained.containing("/radio-")} == cars)
+    assert len(retained.topics) <= DEVICES * SERIES_OF_A_CAR + 16
     until("the upload is done", lambda: gateway.get("/v1/uploads")[0]["pending"] == 0)
     ledger = owner_status(gateway)["ledger"]
     assert ledger["balanced"] and len(ledger["streams"]) <= STREAMS + CARS_A_RUN, len(ledger["streams"])

@@ -87,8 +87,6 @@ struct PublishQueue: Sendable {
     var waitingCount: Int { waiting.count }
     var latestCount: Int { latest.count }
     var inFlightCount: Int { inFlight.count }
-    /// `true` if more than a window of latest values waits, and no caller does.
-    var hasOnlyBacklogOfLatest: Bool { latest.count > limits.window && open.isEmpty }
 
     /// The message that has waited longest for its acknowledgement. It has arrived whole if a later one is
     /// acknowledged.

@@ -122,12 +122,6 @@ final class PublishSession: ConnectionOwner {
         }
     }
 
-    /// A broker acknowledges each message by itself. Without this pause, each acknowledgement would wake the thread,
-    /// and make room for only one further message.
-    private func gatherAcknowledgements() {
-        _ = thread.wait(socket: -1, read: false, write: false, until: monotonicNow().advanced(by: .milliseconds(1)))
-    }
-
     private func publishPresence(_ connection: Connection) {
         isPresenceDue = false
         guard let presence = link.presence else { return }
@@ -137,7 +131,6 @@ final class PublishSession: ConnectionOwner {
     private func turn(_ connection: Connection, until deadline: MonotonicInstant) throws(LinkEnd) {
         let ready = thread.wait(
             socket: connection.socket, read: true, write: connection.wantsWrite, until: deadline)
-        if ready.isReadable, link.shared.withLock({ $0.queue.hasOnlyBacklogOfLatest }) { gatherAcknowledgements() }
         if ready.isReadable || ready.isBroken { try connection.read() }
         let now = monotonicNow()
         guard lastTick.duration(to: now) >= .milliseconds(500) else { return }
