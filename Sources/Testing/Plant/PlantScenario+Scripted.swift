@@ -11,7 +11,7 @@ extension PlantScenario {
     /// With those that need what only the simulator has.
     package static let all =
         scripted + examples + withOwner + singleEvents + regressions + unrelatedEvents + [
-            deadUplink, unsentAlarm, lostState, shortDrain, unheardGap, twoCauses, powerDip,
+            deadUplink, unsentAlarm, lostState, shortDrain, unheardGap, twoCauses, powerDip, waitingSilence,
         ]
 
     /// Nothing fails, so every property must hold with any gateway.
@@ -330,6 +330,17 @@ extension PlantScenario {
         scenario.wait(10)
         scenario.during(.deviceOff(.pump)) { _ in }
         scenario.wait(100)
+        return scenario
+    }
+
+    /// The only peer restarts while the fault of a dead probe waits for its `fault_delay`.
+    package static var waitingSilence: PlantScenario {
+        var scenario = PlantScenario("waiting-silence", .greenhouse, boards: 2)
+        scenario.wait(6)
+        scenario.add(.begin(.deadProbe("probe-1/temperature")))
+        scenario.wait(158)
+        scenario.during(.board(0, .stopped)) { $0.wait(5) }
+        scenario.wait(107)
         return scenario
     }
 }

@@ -52,12 +52,18 @@ struct FaultBeginnings {
     }
 
     /// Returns how much time a silent sensor still has to report; `nil` for any other fault. A sensor whose silence
-    /// began while this gateway could not listen gets its whole `max_age` from then on.
+    /// began while this gateway could not listen gets its whole `max_age` from then on. One that has had that time
+    /// before does not get it again.
     private static func timeToReport(of symptom: Symptom, _ step: Step) -> Duration? {
         guard let failure: EquipmentFailure = symptom.fault.failure, failure.kind == .silent,
             let lastDeafAt: Duration = step.isolation.lastDeafAt
         else { return nil }
         let silentSince: Duration = step.now - symptom.lasted
+        if let listening: ClosedRange<Duration> = step.isolation.earlierListening,
+            max(silentSince, listening.lowerBound) + failure.reportTime <= listening.upperBound
+        {
+            return nil
+        }
         return silentSince <= lastDeafAt + .seconds(1) ? lastDeafAt + failure.reportTime - step.now : nil
     }
 

@@ -32,6 +32,8 @@ struct Isolation: Sendable {
     /// The last time at which this gateway could not listen: its start, a suspension, or the end of an isolation.
     /// Faults are recorded regardless, but the notification of a silence or of an end waits for some time after it.
     let lastDeafAt: Duration?
+    /// The last period before ``lastDeafAt`` in which this gateway has listened without a break, if there is one.
+    let earlierListening: ClosedRange<Duration>?
     /// The last time at which any peer has vanished; `nil` if none has.
     let lastPeerLossAt: Duration?
 

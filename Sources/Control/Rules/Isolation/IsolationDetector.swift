@@ -64,6 +64,7 @@ struct IsolationDetector: Sendable {
     /// When ``heardUntil`` has last advanced without peers.
     private var confirmedAt: Duration?
     private var lastDeafAt: Duration?
+    private var earlierListening: ClosedRange<Duration>?
     private var lastPeerLossAt: Duration?
 
     /// `true` if nothing was heard in the future.
@@ -86,6 +87,7 @@ struct IsolationDetector: Sendable {
             hearsNothing: isAlone && lacksAnswers,
             cutOffSince: cutOffSince,
             lastDeafAt: lastDeafAt,
+            earlierListening: earlierListening,
             lastPeerLossAt: lastPeerLossAt)
     }
 
@@ -107,11 +109,17 @@ struct IsolationDetector: Sendable {
             verdict = .connected
             wasSuspected = false
         }
-        if change.hasResumed || change.hasIsolationEnded { lastDeafAt = now }
+        if change.hasIsolationEnded { endDeafness(since: min(lostPeersAt, change.suspendedAt ?? now), now: now) }
+        if change.hasResumed { endDeafness(since: change.suspendedAt ?? now, now: now) }
         change.hasFirstPeer = peersOfLastStep.isEmpty && !peers.isEmpty
         if !peersOfLastStep.allSatisfy(peers.contains) { lastPeerLossAt = now }
         peersOfLastStep = peers
         return change
+    }
+
+    private mutating func endDeafness(since start: Duration, now: Duration) {
+        if let lastDeafAt, lastDeafAt < start { earlierListening = lastDeafAt...start }
+        lastDeafAt = now
     }
 
     private mutating func noticePause(now: Duration) -> Change {
@@ -173,7 +181,7 @@ struct IsolationDetector: Sendable {
             verdict = .cutOff(since: since)
         case .cutOff(let since) where lastDeviceAnswerAt > since:
             verdict = .undecided(since: since)
-            lastDeafAt = now
+            endDeafness(since: since, now: now)
             return Change(hasIsolationEnded: true)
         case .connected, .undecided, .cutOff: break
         }
