@@ -49,8 +49,8 @@ final class BuiltInBucket: Sendable {
         }
     }
 
-    /// Gives the entries to `update`, which replaces a copy of them. Calls take turns, so that a slow one cannot replace
-    /// later entries by earlier ones. Does nothing if the bucket cannot be read.
+    /// Gives the entries to `update`, which replaces a copy of them. Calls take turns, so that a slow one cannot
+    /// replace later entries by earlier ones. Does nothing if the bucket cannot be read.
     func refreshCopy(_ update: ([(key: String, text: String)]) async -> Void) async {
         await turn.enter()
         defer { turn.leave() }
