@@ -70,13 +70,14 @@ struct Intake: Sendable {
     }
 
     /// Returns the newest stored value of each of those series. A series is left out if its newest reading is that of a
-    /// gateway which decides its alarms itself, or may be one that is listed under another board.
+    /// gateway which decides its alarms itself. It is also left out if a peer has a later reading that may be the
+    /// site's, as the stored value could then raise an alarm that has ended.
     func newestValues(in ring: RingSnapshot, gateway: String, at stamp: Stamp) -> [Observation] {
         let ascending: [RingSnapshot.Entry] = ring.latest.sorted { $0.time < $1.time }
-        func subject(_ entry: RingSnapshot.Entry) -> String {
+        func presumedName(_ entry: RingSnapshot.Entry) -> String {
             (entry.mayBeOfSite ? SiteSeries(entry.source.series, board: nil) : entry.source).description
         }
-        return ascending.reversed().distinct(by: subject).filter {
+        return ascending.reversed().distinct(by: presumedName).filter {
             $0.storer != .outsider && [nil, gateway].contains($0.source.board)
         }.map { entry in
             var observation: Observation = entry.observation(at: stamp)

@@ -97,8 +97,8 @@ package struct RingSnapshot: Sendable {
         package var isOfThisBoot = false
         /// `true` if its source has ended the value since, as by a last will.
         package var hasEnded: Bool = false
-        /// `true` if the series may be the site's. The source then still has a board if that gateway has not said which
-        /// devices are its own, as after a restore.
+        /// `true` for a peer's reading of a device that is the site's, or may be. After a restore, a peer has not yet
+        /// said which devices are its own, so ``source`` names its board for all of them.
         package var mayBeOfSite: Bool = false
 
         package init(_ source: SiteSeries, _ value: Value, quality: Quality, time: UnixTime, storer: Storer) {
