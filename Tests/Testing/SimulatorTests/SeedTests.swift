@@ -65,4 +65,13 @@ struct SeedTests {
         ])
         expectPass(25, options)
     }
+
+    @Test func `a reading behind an unreadable block counts as stored`() {
+        var options = RunOptions()
+        options.seconds = 52
+        options.only = FaultSet([
+            .crash, .unreadableSectors, .sinkThrottles, .clockStep, .downsample, .queueOverflow, .stamps,
+        ])
+        expectPass(10_911_014, options)
+    }
 }

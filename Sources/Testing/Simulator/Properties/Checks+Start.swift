@@ -125,8 +125,9 @@ extension World {
                 fail(.noSilentGap, gateway, "held readings cannot be read: \(log) from \(from): \(result.damage)")
             }
             found += result.readings
-            guard result.next > from else { break }
-            from = result.next
+            guard result.next > from || result.failure != nil else { break }
+            // The readings behind an unreadable block are still stored.
+            from = max(result.next, from.advanced(by: 1))
         }
         return found
     }
