@@ -2,7 +2,7 @@
 
 extension PlantScenario {
     /// Each is what remains of a random history that has found a fault.
-    static let regressions = [staleReport, returningBoard, addedControl, revivedRun]
+    static let regressions = [staleReport, returningBoard, addedControl, revivedRun, failedSummary]
 
     /// A board is deaf while its peer ends a run. The next run needs all of its time.
     package static var revivedRun: PlantScenario {
@@ -53,6 +53,20 @@ extension PlantScenario {
                 scenario.wait(20)
             }
         }
+        return scenario
+    }
+
+    /// An alarm begins and ends without an uplink, and each board in turn fails to send the message about both.
+    private static var failedSummary: PlantScenario {
+        var scenario: PlantScenario = PlantScenario("failed-summary", .greenhouse, boards: 3)
+        scenario.wait(30)
+        scenario.during(.noUplink) { scenario in
+            scenario.add(.set(.named("cistern/level"), 10))
+            scenario.wait(80)
+            scenario.add(.set(.named("cistern/level"), 60))
+            scenario.wait(100)
+        }
+        scenario.wait(120)
         return scenario
     }
 }
