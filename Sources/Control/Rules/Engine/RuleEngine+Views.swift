@@ -131,12 +131,16 @@ extension RuleEngine {
             || !index.faults(notifiedTo: notifier).isEmpty
     }
 
-    /// `true` if another gateway of the site that is present has a fault. A relay that people were told does not answer
-    /// counts too, as it may have just gone to a peer that has not noticed it yet.
-    package var hasFaultOfPeer: Bool {
+    /// `true` if the site has a fault that the status of this gateway may lack.
+    ///
+    /// The new holder of a duty needs some time to notice its fault. So the faults that this gateway has recorded count
+    /// too, and so does a relay that people were told does not answer.
+    package var hasFaultInSite: Bool {
         guard rules.isSite else { return false }
-        return ledger.index.faults.contains { relays.presentPeers.contains($0.entry.author) }
-            || ledger.index.notifiedFaults.contains { $0.content.fault.failure?.kind == .unanswered }
+        let isRecorded: Bool = ledger.index.faults.contains { entry, fault in
+            entry.author == name ? fault.kind.severity > .warning : relays.presentPeers.contains(entry.author)
+        }
+        return isRecorded || ledger.index.notifiedFaults.contains { $0.content.fault.failure?.kind == .unanswered }
     }
 
     // MARK: Relays

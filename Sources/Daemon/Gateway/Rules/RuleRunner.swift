@@ -116,7 +116,7 @@ actor RuleRunner {
 
     var revision: UInt64 { engine.revision }
 
-    var hasFaultOfPeer: Bool { engine.hasFaultOfPeer }
+    var hasFaultInSite: Bool { engine.hasFaultInSite }
 
     func nextDelivery(for notifier: DutyID) -> Delivery? {
         engine.nextDelivery(for: notifier, at: context.clock.stamp)

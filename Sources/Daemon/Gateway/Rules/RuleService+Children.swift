@@ -32,7 +32,7 @@ extension RuleService {
     /// A heartbeat speaks for the site.
     private func heartbeat(_ status: StatusSource) async -> [String: String] {
         var health = await status.snapshot().verdict.health
-        if health == .ok, await hasFaultOfPeer { health = .degraded }
+        if health == .ok, await hasFaultInSite { health = .degraded }
         let site = context.names.name
         var members = [
             "gateway": context.name, "health": health.rawValue, "time": context.clock.stamp.wall.iso8601,

@@ -52,8 +52,8 @@ final class RuleService: Sendable {
         }
     }
 
-    /// `true` if another gateway of the site has a fault of the kinds that are notified.
-    var hasFaultOfPeer: Bool { get async { await runner.hasFaultOfPeer } }
+    /// `true` if the site has a fault of the kinds that are notified, which this gateway's status may lack.
+    var hasFaultInSite: Bool { get async { await runner.hasFaultInSite } }
 
     /// Lets the rules record this gateway's faults, so that people are notified. Call it at each
     /// `RuleTiming.faultCheckInterval`.

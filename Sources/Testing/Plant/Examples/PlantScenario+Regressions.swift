@@ -2,7 +2,7 @@
 
 extension PlantScenario {
     /// Each is what remains of a random history that has found a fault.
-    static let regressions = [staleReport, returningBoard, addedControl, revivedRun, failedSummary]
+    static let regressions = [staleReport, returningBoard, addedControl, revivedRun, failedSummary, movedFault]
 
     /// A board is deaf while its peer ends a run. The next run needs all of its time.
     package static var revivedRun: PlantScenario {
@@ -67,6 +67,18 @@ extension PlantScenario {
             scenario.wait(100)
         }
         scenario.wait(120)
+        return scenario
+    }
+
+    /// The board with all duties passes on a relay whose control has a dead probe, and still sends the heartbeat.
+    private static var movedFault: PlantScenario {
+        var scenario: PlantScenario = PlantScenario("moved-fault", boards: 2)
+        scenario.wait(10)
+        scenario.during(.board(1, .stopped)) { $0.wait(20) }
+        scenario.wait(90)
+        scenario.add(.begin(.deadProbe("air")))
+        scenario.wait(107)
+        scenario.during(.deviceOff(.heater)) { $0.wait(40) }
         return scenario
     }
 }

@@ -35,7 +35,7 @@ extension World {
             }
             let hasFault = conditions(of: gateway, process).contains { $0.severity > .warning }
             site.see(
-                .heartbeat(isOK: !hasFault && (!process.engine.hasFaultOfPeer || site.bug == .faultsOfPeersIgnored)))
+                .heartbeat(isOK: !hasFault && (!process.engine.hasFaultInSite || site.bug == .faultsOfPeersIgnored)))
         }
     }
 
