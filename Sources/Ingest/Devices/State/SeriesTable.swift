@@ -115,7 +115,8 @@ struct SeriesTable: Sendable {
     ]
 
     subscript(slot: Int) -> Slot {
-        _read { yield slots[slot] }
+        // With `_read`, Swift 6.3 releases the slot's reading after the access has ended, unless it is inlined.
+        get { slots[slot] }
         _modify { yield &slots[slot] }
     }
 
