@@ -55,13 +55,15 @@ import Testing
         #expect(outcome.code == 0)
         #expect(outcome.output == "joined: shed at a:1; 2 other gateways are alive\n")
         #expect(await joined.received == [.join(["a:1"]), .join(["a:1"])])
-        let nobody = CommandAnswers([
+        // If the first answer comes within the timeout, there is a second request.
+        let refusal =
             #"{"alive":0,"link_error":null,"addresses":[{"address":"a:1","member":null,"error":"nobody listens there"}]}"#
-        ])
+        let nobody = CommandAnswers([refusal, refusal])
         let failed = try await ask(FakeDaemon(commands: nobody), ["join", "a:1", "--timeout", "1 ms"])
         #expect(failed.code == 1)
         #expect(failed.errors == "covey: no gateway answered within 1 ms; still trying. a:1: nobody listens there\n")
-        let broken = CommandAnswers([#"{"alive":0,"link_error":"no key","addresses":[]}"#])
+        let noKey = #"{"alive":0,"link_error":"no key","addresses":[]}"#
+        let broken = CommandAnswers([noKey, noKey])
         let down = try await ask(FakeDaemon(commands: broken), ["join", "a:1", "--timeout", "1 ms"])
         #expect(down.code == 1)
         #expect(down.errors.contains("link to the cluster is down: no key"))
