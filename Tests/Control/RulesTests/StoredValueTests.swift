@@ -40,6 +40,17 @@ import Testing
         #expect(rules.messages().map { $0["measured"] != nil } == [hasTime])
     }
 
+    @Test func `a hold that ends just before a power cut does not shorten the next one`() {
+        var rules = LoneRules(alarms: [Self.alarm { $0.hold = .seconds(600) }])
+        for (value, seconds) in [(9.0, 400), (5, 2), (9, 2)] {
+            rules.record(value)
+            rules.run(seconds)
+        }
+        rules.cutPower(for: 96)
+        rules.run(700)
+        #expect(rules.log.map { $0.prefix { $0 != " " } } == ["1100"])
+    }
+
     @Test(arguments: [(9.0, ["1130"]), (5, [])] as [(Double, [String])])
     func `the downtime counts only if the next reading is still beyond the limit`(next: Double, seconds: [String]) {
         var rules = LoneRules(alarms: [Self.alarm { $0.hold = .seconds(600) }])

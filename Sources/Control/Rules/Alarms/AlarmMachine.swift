@@ -66,6 +66,15 @@ struct AlarmMachine: Sendable {
         return timers
     }
 
+    /// Returns `true` if the violation of a saved hold is over, although another one may have begun.
+    func hasEnded(hold: SavedTimer, now: Duration) -> Bool {
+        guard let group: AlarmGroup = groups.first(where: { $0.duty == hold.duty }),
+            let place: Int = group.place(of: hold.subject)
+        else { return false }
+        let evidence: AlarmEvidence = group.alarms[place].evidence
+        return evidence.savedHold == nil && (evidence.violationTime(at: now) ?? .zero) < hold.elapsed
+    }
+
     /// Returns the evidence of each alarm, to be sent to the peers.
     func evidence(_ step: Step) -> [(duty: DutyID, evidence: [AlarmEvidence])] {
         groups.map { group in

@@ -238,6 +238,13 @@ package struct RuleEngine: Sendable {
         hasNewTimers = true
     }
 
+    /// Takes the timers at once if a saved hold has ended. After a power cut, the next violation would continue it.
+    private mutating func replaceEndedHolds(_ step: Step) {
+        guard timers.saved.holds.contains(where: { alarms.hasEnded(hold: $0, now: step.now) }) else { return }
+        timers.takenAt = nil
+        takeTimers(step)
+    }
+
     private mutating func tick(_ step: inout Step) {
         let (current, history) = intake.tick(now: step.now)
         for change in history { AlarmHandling.notifyHistory(change, &step) }
@@ -251,6 +258,7 @@ package struct RuleEngine: Sendable {
             step.directives.append(.duties(.cutOff(!wasInTouch)))
         }
         alarms.tick(values, &step)
+        replaceEndedHolds(step)
         historyReader.requestNext(&alarms, &step)
         guard step.isInformed else { return }
         AlarmHandling.tick(&step)
