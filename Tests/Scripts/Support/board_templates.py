@@ -151,6 +151,8 @@ def build(builder):
     set_up(board)
     store_old_history(board)
     wait_for("the old readings have expired", lambda: not board.readings("meter"))
+    # Queries show an expiry before it is on the card. The commit of this reading has it at the latest.
+    board.store("camera", [("frame", "", "last", TODAY - 19 * DAY)])
     crash(board)
     board.configure()
     board.start()
