@@ -66,7 +66,8 @@ struct AlarmMachine: Sendable {
         return timers
     }
 
-    /// Returns `true` if the violation of a saved hold is over, although another one may have begun.
+    /// Returns `true` if the violation of a saved hold is over, although another one may have begun. A hold of the last
+    /// process has not ended while it waits for its first value.
     func hasEnded(hold: SavedTimer, now: Duration) -> Bool {
         guard let group: AlarmGroup = groups.first(where: { $0.duty == hold.duty }),
             let place: Int = group.place(of: hold.subject)

@@ -134,7 +134,8 @@ extension RuleEngine {
     /// `true` if the site has a fault that the status of this gateway may lack.
     ///
     /// The new holder of a duty needs some time to notice its fault. So the faults that this gateway has recorded count
-    /// too, and so does a relay that people were told does not answer.
+    /// too, and so does a relay that people were told does not answer. Its own warnings leave a gateway healthy, so
+    /// they do not count.
     package var hasFaultInSite: Bool {
         guard rules.isSite else { return false }
         let isRecorded: Bool = ledger.index.faults.contains { entry, fault in

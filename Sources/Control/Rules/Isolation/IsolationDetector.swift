@@ -109,15 +109,16 @@ struct IsolationDetector: Sendable {
             verdict = .connected
             wasSuspected = false
         }
-        if change.hasIsolationEnded { endDeafness(since: min(lostPeersAt, change.suspendedAt ?? now), now: now) }
-        if change.hasResumed { endDeafness(since: change.suspendedAt ?? now, now: now) }
+        if change.hasIsolationEnded { resumeListening(lostAt: min(lostPeersAt, change.suspendedAt ?? now), now: now) }
+        if change.hasResumed { resumeListening(lostAt: change.suspendedAt ?? now, now: now) }
         change.hasFirstPeer = peersOfLastStep.isEmpty && !peers.isEmpty
         if !peersOfLastStep.allSatisfy(peers.contains) { lastPeerLossAt = now }
         peersOfLastStep = peers
         return change
     }
 
-    private mutating func endDeafness(since start: Duration, now: Duration) {
+    /// Records that this gateway can listen again, and for how long it had listened before the break.
+    private mutating func resumeListening(lostAt start: Duration, now: Duration) {
         if let lastDeafAt, lastDeafAt < start { earlierListening = lastDeafAt...start }
         lastDeafAt = now
     }
@@ -181,7 +182,7 @@ struct IsolationDetector: Sendable {
             verdict = .cutOff(since: since)
         case .cutOff(let since) where lastDeviceAnswerAt > since:
             verdict = .undecided(since: since)
-            endDeafness(since: since, now: now)
+            resumeListening(lostAt: since, now: now)
             return Change(hasIsolationEnded: true)
         case .connected, .undecided, .cutOff: break
         }

@@ -102,7 +102,7 @@ struct Outbox: Sendable {
             let isEndByPeer: Bool = !sent.saysActive && entry.author != item.entry.author
             guard isEndByPeer, sent.concernsSame(as: item.content), entry.isTimeTrusted, let time = sent.message.time
             else { return false }
-            // An attempt has a record too. As long as the end waits, people may have got nothing.
+            // A failed attempt also leaves a record. The end is only known to be delivered once it has left the queue.
             return time > item.entry.time && !index.pending.contains { $0.content.isSameDelivery(as: sent) }
         }
     }
