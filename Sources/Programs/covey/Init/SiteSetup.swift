@@ -102,7 +102,7 @@ struct SiteSetup {
         }
         // Without the service, the file may be meant for another machine, or a gateway of a cluster may be running.
         let mayStore: Bool = canStart || !board.isInCluster && access(local.gateway.dataDirectory, W_OK) == 0
-        if move.changesFiles, mayStore { return try installation.installAtRestart { try write(board, nil) } }
+        if move.changesFiles, mayStore { return try installation.atRestart.run { try write(board, nil) } }
         try write(board, nil)
         guard canStart else {
             return try report.say("then: covey site apply \(bundle.path) --socket \(local.api.socket)")

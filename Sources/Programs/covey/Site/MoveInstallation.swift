@@ -3,9 +3,7 @@ import Commissioning
 import Console
 import APIClient
 import Model
-import Posix
 import Settings
-import SiteVersions
 import TOMLConfiguration
 
 /// Puts an ``EntryMove`` into effect, so that the gateway never runs without the entries. That would end their alarms,
@@ -47,32 +45,8 @@ struct MoveInstallation {
             "/v1/site/apply", body: SiteBundle.request(path: siteName, text: siteText, files: files), advises: false)
     }
 
-    /// Stores the site file, so that the gateway's next start has both new files. That is the only way if the site file
-    /// does not fit the present `covey.toml`.
-    ///
-    /// - Parameter replaceLocal: Writes `covey.toml`, and starts the gateway if that is possible.
-    func installAtRestart(replaceLocal: () throws -> Void) throws {
-        let canStart: Bool = ServiceCommand.canStart(path)
-        let before: String? = try? File.readText(path, limit: 4 << 20)
-        // A stopping gateway reads `covey.toml`, and would switch off the relays that have left it.
-        if canStart { ServiceCommand.stop() }
-        let version: SiteVersion.Key
-        do {
-            version = try StoredSite(local).hold(siteText, files: files, path: siteName)
-            try replaceLocal()
-        } catch {
-            if canStart, !ServiceCommand.isRunning { _ = ServiceCommand.restart() }
-            throw error
-        }
-        guard canStart else { return }
-        let client = DaemonClient(path: local.api.socket)
-        do { try SiteChange(client: client).follow(version.description, advises: false) } catch {
-            guard let before, (try? client.site())?.withdrawn == version.description else { throw error }
-            _ = try SetupFile(path: path).write(before)
-            try report.restartService()
-            try report.say("\(path) has its earlier contents again")
-            throw error
-        }
+    var atRestart: RestartInstallation {
+        RestartInstallation(path: path, local: local, siteName: siteName, siteText: siteText, files: files)
     }
 
     /// Prints what has moved, and what stays and why.
