@@ -415,6 +415,13 @@ paths:
       responses:
         '200': { description: Success, content: { application/json: { schema: { type: array, items: { $ref: '#/components/schemas/NotifierTest' } } } } }
         default: { $ref: '#/components/responses/Error' }
+  /v1/reload:
+    post:
+      tags: [socket]
+      summary: Read covey.toml again. With faults the status is 422, and `faults` lists them
+      responses:
+        '200': { description: Success, content: { application/json: { schema: { $ref: '#/components/schemas/Reload' } } } }
+        default: { $ref: '#/components/responses/Error' }
   /v1/site:
     get:
       tags: [read]
@@ -1262,6 +1269,11 @@ components:
         failed: { type: boolean, description: 'It has a failure that a person can reset' }
         override_until_t: { type: [integer, 'null'] }
         inputs: { type: array, items: { $ref: '#/components/schemas/RelaysInput' }, description: 'Up to 16 values of its controls, protections and alarms' }
+    Reload:
+      type: object
+      required: [waiting]
+      properties:
+        waiting: { type: array, items: { type: string }, description: 'The changes that need a restart' }
     Repair:
       type: object
       required: [state, segments, segments_read, bytes, damaged, unanswered, restored, missing, reason]

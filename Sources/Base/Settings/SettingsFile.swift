@@ -13,7 +13,7 @@ package struct SettingsFile: Sendable {
 
     package let bytes: [UInt8]
     /// Relative paths in the file are relative to the folder of this one.
-    private let path: String
+    package let path: String
     private let pendingFiles: [String: [UInt8]]
     private let zone: TimeZoneRules?
 

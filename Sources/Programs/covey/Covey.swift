@@ -27,7 +27,8 @@ struct Covey: AsyncParsableCommand {
             CommandGroup(
                 name: "Setup",
                 subcommands: [
-                    InitCommand.self, CheckCommand.self, WebCommand.self, ModbusCommand.self, BoardSetupCommand.self,
+                    InitCommand.self, EditCommand.self, CheckCommand.self, WebCommand.self, ModbusCommand.self,
+                    BoardSetupCommand.self,
                 ]),
             CommandGroup(
                 name: "Health",

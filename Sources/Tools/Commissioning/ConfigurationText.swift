@@ -11,6 +11,9 @@ struct ConfigurationText {
 
         var text: String { (comments + lines).joined(separator: "\n") + "\n" }
 
+        /// The lines without the blank ones and the comments.
+        var settings: String { lines.filter(hasSetting).joined(separator: "\n") }
+
         /// The line after the last one of its own keys.
         private var endOfKeys: Int {
             let end = lines.indices.dropFirst().first { header(of: lines[$0]) != nil } ?? lines.count
@@ -61,9 +64,11 @@ struct ConfigurationText {
         }
     }
 
+    var lines: [String] { tables.flatMap(\.lines) }
+
     /// It ends with a line break.
     var text: String {
-        let text = tables.flatMap(\.lines).joined(separator: "\n")
+        let text = lines.joined(separator: "\n")
         return text.isEmpty || text.utf8.last == 0x0A ? text : text + "\n"
     }
 
@@ -77,6 +82,26 @@ struct ConfigurationText {
             end += $0.lines.count
             return line <= end
         }
+    }
+
+    /// Finds a line of another text that has tables of this one, in any order and with some keys set. Returns the
+    /// header for a line that only the other has. Lines are counted from 1.
+    func line(like line: Int, of other: ConfigurationText) -> Int? {
+        guard line >= 1, let wanted: Table = other.table(atLine: line) else { return nil }
+        let text: String = other.lines[line - 1]
+        let settings = Set(wanted.lines)
+        var best: (line: Int, likeness: Int)?
+        var start: Int = 1
+        for table in tables {
+            defer { start += table.lines.count }
+            let offset: Int? = table.lines.firstIndex(of: text)
+            // The first lines of the site file follow the last table of the board.
+            guard wanted.name.isEmpty ? offset != nil : table.title == wanted.title else { continue }
+            let likeness: Int = table.lines.count { hasSetting($0) && settings.contains($0) }
+            // Of equal tables, the later one is the mistake.
+            if likeness >= best?.likeness ?? 0 { best = (start + (offset ?? 0), likeness) }
+        }
+        return best?.line
     }
 
     /// Returns the position of the table whose header is on this line, which is counted from 1.
@@ -118,7 +143,7 @@ struct ConfigurationText {
             self = ConfigurationText(before + (needsBlankLine ? "\n" : "") + text)
             return
         }
-        let lines: [String] = tables.flatMap(\.lines)
+        let lines: [String] = lines
         let start: Int = tables[..<position].reduce(0) { $0 + $1.lines.count } - copy(at: position).comments.count
         text = (lines[..<start] + [text] + lines[start...]).joined(separator: "\n")
         self = ConfigurationText(text)

@@ -20,13 +20,16 @@ package struct SetupFile {
         return slash == path.startIndex ? "/" : String(path[..<slash])
     }
 
+    /// - Parameter advice: For a user who lacks the right.
+    package func checkWritable(advice: String = "try it with sudo") throws {
+        guard access(folder, W_OK) != 0 else { return }
+        let code: CInt = errno
+        throw Failure(.usage, "\(folder): \(String(cString: strerror(code)))" + (code == EACCES ? "; " + advice : ""))
+    }
+
     /// Throws if the file cannot be written, or holds settings that would be lost.
     package func checkReplaceable(force: Bool) throws {
-        if access(folder, W_OK) != 0 {
-            let reason = String(cString: strerror(errno))
-            let advice = errno == EACCES ? "; try it with sudo, or write elsewhere with --output FILE" : ""
-            throw Failure(.usage, "\(folder): \(reason)\(advice)")
-        }
+        try checkWritable(advice: "try it with sudo, or write elsewhere with --output FILE")
         guard !force, hasSettings else { return }
         throw Failure(
             .usage,

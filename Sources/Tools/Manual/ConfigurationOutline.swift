@@ -107,7 +107,8 @@ enum ManualText {
     static let introduction: [String] = [
         "A gateway reads its configuration from a TOML file, usually `/etc/covey/covey.toml`. A site file has the same keys, except "
             + "where noted. `covey check FILE` reports errors, and `covey check --show FILE` prints the file with all defaults. "
-            + "`systemctl reload covey` applies changes. If the file has errors, the gateway keeps its current configuration.",
+            + "`sudo covey edit` checks and applies changes, and so does `systemctl reload covey` after another editor. "
+            + "If the file has errors, the gateway keeps its current configuration.",
         "Durations and sizes are strings with a unit: `\"500 ms\"`, `\"5 min\"`, `\"7 d\"`, `\"64 MiB\"`. A name consists of letters, digits, "
             + "`-`, `_` and `.`. Relative paths start at the folder of the configuration file. A secret file holds a password or a token "
             + "on its first line. Give secret files and private keys the mode 640 and the group `covey`.",

@@ -196,7 +196,7 @@ package struct ConditionKind: Hashable, Sendable {
         remedy: "remove the cause: the part restarts automatically")
     package static let configurationRefused = ConditionKind(
         "configuration-refused", .degraded, "The configuration file has errors, and the previous one is in use.",
-        remedy: "run covey check, and then sudo systemctl reload covey")
+        remedy: "correct them with sudo covey edit")
     package static let restartNeeded = ConditionKind(
         "restart-needed", .degraded, "A change of the configuration waits for a restart.",
         remedy: "run sudo systemctl restart covey")
@@ -205,11 +205,15 @@ package struct ConditionKind: Hashable, Sendable {
         remedy: "report this bug, with the output of covey status --json")
     package static let siteFileRefused = ConditionKind(
         "site-file-refused", .degraded, "The gateway cannot use the newest site file, and keeps an earlier one.",
-        remedy: "remove the cause on this gateway and run sudo systemctl reload covey, or run covey site rollback")
+        remedy: "remove the cause with sudo covey edit on this gateway, or run covey site rollback")
     package static let siteFileWithdrawn = ConditionKind(
         "site-file-withdrawn", .warning,
         "A new site file has failed its trial on this gateway. The others never got it.",
         remedy: "correct the file, and apply it again")
+    package static let fileUnshared = ConditionKind(
+        "file-unshared", .warning,
+        "A password, token or certificate beside covey.toml is newer than the copy that the site uses.",
+        remedy: "run sudo covey edit, which gives it to all boards; or delete it")
     package static let siteAddressBypassed = ConditionKind(
         "site-address-bypassed", .warning,
         "Clients connect to one board instead of the site's virtual IP, and would fail with that board.",
@@ -411,7 +415,7 @@ package struct ConditionKind: Hashable, Sendable {
         restartNeeded,
         ledgerUnbalanced,
         siteFileRefused, siteSetupNeeded, siteAddressUnheld, siteAddressDoubled, siteAddressUnguarded,
-        siteVersionSetAside, siteFileWithdrawn, siteAddressBypassed, clientsRefused, oldLoginValid,
+        siteVersionSetAside, siteFileWithdrawn, fileUnshared, siteAddressBypassed, clientsRefused, oldLoginValid,
         topicsOpen, brokerRepaired,
         inputAmbiguous, relayNotFollowing, relayConflict, relayOverridden, relayBlocked, relayUnproven, relayTripped,
         relayLockedOut,

@@ -125,7 +125,7 @@ private struct Merger {
         guard !overrules, !findings.hasError(at: position) else { return }
         findings.addError(
             at: position, "\(element) is also in covey.toml, with other settings",
-            suggestion: "remove it there and run sudo systemctl reload covey, or rename one of them")
+            suggestion: "remove or rename one of them with sudo covey edit")
     }
 }
 

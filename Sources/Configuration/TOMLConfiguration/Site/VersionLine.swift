@@ -4,9 +4,13 @@ package enum VersionLine {
 
     /// Returns the text with this version in place of any other.
     package static func marking(_ text: String, as version: String) -> String {
+        "\(prefix)\(version) of the site file.\n" + removing(from: text)
+    }
+
+    package static func removing(from text: String) -> String {
         let lines = text.trimmingPrefix("\u{FEFF}").utf8.split(separator: 0x0A, omittingEmptySubsequences: false)
-        let kept: [String] = lines.map { String(decoding: $0, as: UTF8.self) }.filter { !$0.hasPrefix(prefix) }
-        return (["\(prefix)\(version) of the site file."] + kept).joined(separator: "\n")
+        return lines.map { String(decoding: $0, as: UTF8.self) }.filter { !$0.hasPrefix(prefix) }.joined(
+            separator: "\n")
     }
 
     /// `nil` if the text names none.

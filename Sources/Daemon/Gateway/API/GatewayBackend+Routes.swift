@@ -96,6 +96,7 @@ extension GatewayBackend {
     private var siteRoutes: [Route] {
         let site = source.site
         return [
+            Route(.post, "/v1/reload", role: .owner, limit: .own, reload),
             Route(.get, "/v1/site", role: .read, limit: .own, site.describe),
             // A site file may have tokens in its URLs.
             Route(.get, "/v1/site/file", role: .owner, limit: .own, site.showFile),

@@ -15,6 +15,7 @@ struct GatewayBackend: Sendable {
     let web: WebRoutes
     let tails: TailHub
     let feed: EventFeed
+    let reload: @Sendable (APIRequest) async throws -> APIResponse
 
     var context: GatewayContext { source.context }
 

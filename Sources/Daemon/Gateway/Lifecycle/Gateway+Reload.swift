@@ -1,7 +1,9 @@
+import APIDocuments
 import Environment
 import GatewayCore
 import GatewayLog
 import GatewaySetup
+import HTTPAPI
 import Logging
 import MQTTLink
 import Model
@@ -15,26 +17,54 @@ import TOMLConfiguration
 /// counts.
 extension Gateway {
     /// Applies the file at `path`. If that has faults or is damaged, nothing changes: the reason is logged,
-    /// and `covey status` shows it until a reload succeeds. Call it again only after it has returned.
-    package func reload(path: String) async {
+    /// and `covey status` shows it until a reload succeeds.
+    ///
+    /// - Returns: The reasons why nothing has changed.
+    @discardableResult
+    package func reload(path: String) async -> [String] {
         await reloadLock.enter()
         defer { reloadLock.leave() }
         manager.reloading()
-        switch loader(for: path).load(files: .fault) {
-        case .valid(let local): await reload(local, from: path)
-        case .invalid(let faults): refuse(faults)
-        case .damaged(let damage, let copy): report(damage, of: path, copy: copy)
+        defer { manager.ready(status: "gateway \(context.name) runs") }
+        do throws(ConfigurationErrors) {
+            switch loader(for: path).load(files: .fault) {
+            case .valid(let local): try await reload(local, from: path)
+            case .invalid(let faults): throw faults
+            case .damaged(let damage, let copy):
+                report(damage, of: path, copy: copy)
+                return ["\(path) is damaged"]
+            }
+        } catch {
+            refuse(error)
+            return error.lines
         }
-        manager.ready(status: "gateway \(context.name) runs")
+        return []
     }
 
-    private func reload(_ local: GatewayConfiguration, from path: String) async {
-        let resolution: SiteStore.Resolution
-        do { resolution = try await site.files.resolve(local).get() } catch { return refuse(error) }
+    /// `POST /v1/reload`.
+    func reload(_ request: APIRequest) async throws -> APIResponse {
+        try request.parameters.finish()
+        guard let path: String = site.files.local.file?.path else {
+            throw APIError(.conflict, "this gateway has no configuration file")
+        }
+        // A client that leaves must not cancel it halfway.
+        let faults: [String] = await Task { await reload(path: path) }.value
+        guard faults.isEmpty else {
+            let error = ErrorDocument {
+                $0.error = "the configuration has errors, and nothing was changed"
+                $0.faults = faults
+            }
+            return .json(error, status: 422)
+        }
+        return .json(ReloadDocument { $0.waiting = context.live.snapshot.waiting })
+    }
+
+    private func reload(_ local: GatewayConfiguration, from path: String) async throws(ConfigurationErrors) {
+        let resolution: SiteStore.Resolution = try await site.files.resolve(local).get()
         let mistakes = resolution.configuration.missingNames.filter { new in
             !context.configuration.missingNames.contains { ($0.user, $0.name) == (new.user, new.name) }
         }
-        if let faults = ConfigurationErrors(path: path, missing: mistakes) { return refuse(faults) }
+        if let faults = ConfigurationErrors(path: path, missing: mistakes) { throw faults }
         let known = Set(context.configuration.notes.map(\.message))
         var report = await adopt(resolution.configuration)
         site.files.adopt(resolution, local: local)

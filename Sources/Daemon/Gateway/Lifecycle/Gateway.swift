@@ -99,7 +99,8 @@ package final class Gateway: Sendable {
             limits: limits, uploadService: uploads,
             web: WebRoutes(context: context, listener: status.web, settings: context.buckets.pageSettings),
             tails: tails,
-            feed: EventFeed { [status, updates = LiveUpdates()] in await updates.next(from: status, limits) })
+            feed: EventFeed { [status, updates = LiveUpdates()] in await updates.next(from: status, limits) },
+            reload: reload)
     }
 
     /// Runs until the task is cancelled, then commits the remaining readings and returns. Throws if the supervisor

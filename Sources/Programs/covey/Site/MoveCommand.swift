@@ -19,12 +19,9 @@ extension SiteCommand {
 
         func run() throws {
             let path: String = absolutePath(config)
-            try SetupFile(path: path).checkReplaceable(force: true)
+            try SetupFile(path: path).checkWritable()
             let hasMoved: Bool = try SiteMove(path: path, client: daemon.client(ofConfiguration: path)).run()
-            try SetupReport().say(
-                hasMoved
-                    ? "before you edit the site file, get its new text: sudo covey site show >site.toml"
-                    : "nothing can move to the site file")
+            if !hasMoved { try SetupReport().say("nothing can move to the site file") }
         }
     }
 }

@@ -37,7 +37,7 @@ struct SiteChange {
     /// Returns the text of the gateway's newest version, and the names of its files.
     func newestFile() throws -> (text: String, files: [String]) {
         guard let newest: String = SiteText(site: try client.site()).newest else {
-            throw Failure(.usage, "this gateway has no site file: sudo covey init --site FILE gives it one")
+            throw Failure(.usage, "this gateway has no site file: sudo covey invite makes a single board a site")
         }
         let document: SiteFileDocument = try file(newest)
         return (document.text, document.files)
@@ -48,11 +48,13 @@ struct SiteChange {
     }
 
     /// - Parameter advises: `false` if the caller sets up the address itself.
-    func post(_ target: String, body: String = "", advises: Bool = true, printsNotes: Bool = true) throws {
+    func post(_ target: String, body: String = "", advises: Bool = true, printsNote: (String) -> Bool = { _ in true })
+        throws
+    {
         let answer = try client.exchange("POST", target, body: body)
         if let faults = answer.error?.faults { throw Self.report(faults) }
         let applied = try answer.document(as: AppliedDocument.self)
-        for note in applied.notes where printsNotes { printMessage(note) }
+        for note in applied.notes where printsNote(note) { printMessage(note) }
         try follow(applied.version, copyOf: applied.copyOf, advises: advises)
     }
 
@@ -113,7 +115,7 @@ struct SiteChange {
         let text = try change(file(newest).text)
         let body = SiteBundle.request(path: "site file", text: Array(text.utf8), files: files)
         // Its notes were shown when the text was applied.
-        try post("/v1/site/apply?force", body: body, printsNotes: false)
+        try post("/v1/site/apply?force", body: body) { _ in false }
     }
 
     /// Returns the site when `isDone` holds, or after half a minute.

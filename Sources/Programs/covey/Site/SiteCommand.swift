@@ -199,7 +199,7 @@ struct SiteCommand: ParsableCommand {
                 throw Failure(.unhealthy, "no single board has \(address) yet: sudo covey doctor shows why")
             }
             printMessage(
-                "\(site.holders[0]) has \(address): enter it in the sensors. covey site show >site.toml updates your copy of the site file"
+                "\(site.holders[0]) has \(address): enter it in the sensors"
             )
         }
     }

@@ -47,16 +47,12 @@ struct SiteMove {
     }
 
     private func moveWhileRunning(_ installation: MoveInstallation, _ change: SiteChange) throws {
-        let isService: Bool = ServiceCommand.canStart(path)
         // The gateway compares the site file with the entries that it has in use.
-        if isService, case .success = GatewayConfiguration.load(path: path) { _ = ServiceCommand.reload() }
+        if case .success = GatewayConfiguration.load(path: path) { _ = try? client.reload() }
         if !installation.move.moved.isEmpty { try installation.apply(through: change) }
         _ = try SetupFile(path: path).write(installation.move.localText)
         try installation.describe()
-        guard isService else { return try SetupReport().say("next: send SIGHUP to the gateway, to reload \(path)") }
-        guard ServiceCommand.reload() else {
-            throw Failure(.unhealthy, "the gateway has not reloaded \(path): journalctl -u covey -n 20 shows why")
-        }
+        _ = try client.reload()
     }
 
     /// A board that has joined a site with its own broker uses the site file only once that broker has gone.

@@ -31,7 +31,8 @@ struct SiteText {
     func lines(_ terminal: Terminal) -> [String] {
         guard site.isSite || !site.versions.isEmpty else {
             return wrapped(
-                "This gateway is in no site: sudo covey site apply FILE gives its cluster one configuration.",
+                "This gateway is in no site. sudo covey invite makes a single board one, "
+                    + "and sudo covey site apply FILE a cluster.",
                 to: terminal.width)
         }
         var lines = wrapped(heading, to: terminal.width)

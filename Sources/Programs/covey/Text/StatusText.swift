@@ -155,8 +155,7 @@ struct StatusText {
         let hasDevices = status.tree["devices"]?.children?.isEmpty == false
         if status.brokers.isEmpty, !hasDevices, status.ledger.streams.isEmpty {
             steps.append(
-                "no device is configured: add a [[device]] to /etc/covey/covey.toml (its comments show how), "
-                    + "covey check --config it, and systemctl reload covey")
+                "no device is configured: sudo covey init finds sensors, and sudo covey edit adds others")
         } else if status.ledger.received == 0 {
             // A peer may store all readings of a shared broker.
             steps.append(

@@ -25,9 +25,6 @@ package enum ServiceCommand {
     /// Blocks until the service has stopped.
     package static func stop() { _ = system("systemctl stop covey") }
 
-    /// Makes the running service read its configuration again. Returns `false` if it has refused that.
-    package static func reload() -> Bool { system("systemctl reload covey") == 0 }
-
     /// Restarts the service, also after the next boot. Returns `false` if it does not start. Blocks until then.
     package static func restart() -> Bool { system("systemctl enable --quiet covey && systemctl restart covey") == 0 }
 }

@@ -34,21 +34,35 @@ package struct StoredSite {
         }
     }
 
+    /// That of `covey.toml` and the site file together.
+    package var configuration: GatewayConfiguration { SiteStore.resolution(of: local).configuration }
+
+    /// Says why the site would stop working for a while with a new configuration; `nil` if it would not.
+    package func interruption(by new: GatewayConfiguration) -> String? {
+        SiteFileChange(from: configuration, to: new).interruption
+    }
+
     package var hasVersions: Bool { !SiteStore.open(of: local, \.headers).isEmpty }
 
-    /// Throws unless the gateway would accept the site file. Writes nothing.
+    /// Throws unless the gateway would accept the site file, and returns its configuration with that. Writes nothing.
     ///
     /// - Parameter path: The name of the file in messages.
-    package func check(_ text: [UInt8], files: [String: [UInt8]], path: String) throws(ConfigurationErrors) {
+    @discardableResult
+    package func check(_ text: [UInt8], files: [String: [UInt8]], path: String, notifiersOfPeers: [String] = [])
+        throws(ConfigurationErrors) -> GatewayConfiguration
+    {
         let checked: Result<GatewayConfiguration, ConfigurationErrors> = SiteStore.open(of: local) { store in
             store.makeVersion(nextHeader(in: store), text: text, files: files, path: path, local: local).checked
         }
         let merged: GatewayConfiguration = try checked.get()
         if let faults = ConfigurationErrors(path: path, notes: merged.siteNotes) { throw faults }
         let known: [String] = SiteStore.resolution(of: local).configuration.missingSiteNames.map(\.name)
-        if let faults = ConfigurationErrors(path: path, missing: merged.siteFaults(notifiersOfPeers: known)) {
+        if let faults = ConfigurationErrors(
+            path: path, missing: merged.siteFaults(notifiersOfPeers: known + notifiersOfPeers))
+        {
             throw faults
         }
+        return merged
     }
 
     /// Stores a new version, for its trial at the next start.

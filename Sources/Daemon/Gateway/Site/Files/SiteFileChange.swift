@@ -1,15 +1,20 @@
 import Rules
-import TOMLConfiguration
+package import TOMLConfiguration
 
 /// What a person should know of the difference between two site files.
-struct SiteFileChange {
+package struct SiteFileChange {
     private static let listed = 12
 
     let from: GatewayConfiguration
     let to: GatewayConfiguration
 
+    package init(from: GatewayConfiguration, to: GatewayConfiguration) {
+        self.from = from
+        self.to = to
+    }
+
     /// Why the site would stop working for a while; `nil` if it would not.
-    var interruption: String? {
+    package var interruption: String? {
         if to.siteElements.isEmpty, !from.siteElements.isEmpty {
             return "this removes all devices, alarms and uploads of the site"
         }

@@ -23,6 +23,7 @@ final class SiteFiles: Sendable {
         var local: GatewayConfiguration
         var applied: SiteVersion.Key?
         var fault: String?
+        var renewedFiles: [String] = []
         /// A newer version that could not be written.
         var unstored: (key: SiteVersion.Key, error: String)?
         var findLosses: LossFinder = { _ in [] }
@@ -82,6 +83,7 @@ final class SiteFiles: Sendable {
             state.local = local
             state.applied = resolution.applied
             state.fault = resolution.fault
+            state.renewedFiles = resolution.renewedFiles
         }
         publishStatus()
         site.fileChanges.send()
@@ -108,7 +110,12 @@ final class SiteFiles: Sendable {
         let withdrawal = trial.withdrawal.map {
             Condition(.siteFileWithdrawn, "\($0.key)", "site file \($0.key) is rolled back: \($0.reason)")
         }
-        return [refusal, withdrawal].compactMap(\.self)
+        let unshared: [Condition] = state.withLock { state in
+            state.renewedFiles.map {
+                Condition(.fileUnshared, $0, "the site still uses an earlier copy of \(state.local.folder)/\($0)")
+            }
+        }
+        return [refusal, withdrawal].compactMap(\.self) + unshared
             + machine.setAside.map { lost in
                 Condition(
                     .siteVersionSetAside, "\(lost.key)",
@@ -164,7 +171,7 @@ final class SiteFiles: Sendable {
             throw APIError(
                 .conflict,
                 "nothing was changed: this file is not based on the present version, and would remove \(dropped)",
-                hint: "edit the text of sudo covey site show, or apply it anyway with --force")
+                hint: "use sudo covey edit or the text of sudo covey site show, or apply it anyway with --force")
         }
         let losses = await findLosses(new)
         if let error = await write(version, isHeld: isHeld) {

@@ -4,6 +4,7 @@ package import Posix
 package import SavedFiles
 package import Settings
 package import SiteVersions
+import SwiftOverlayShims
 import TLS
 package import TOMLConfiguration
 
@@ -24,6 +25,8 @@ package struct SiteStore: Sendable {
         package var applied: SiteVersion.Key?
         /// The newer versions that cannot be used, the newest first.
         package var refused: [(key: SiteVersion.Key, faults: ConfigurationErrors)] = []
+        /// See ``SiteStore/renewedFiles(beside:)``.
+        package var renewedFiles: [String] = []
 
         /// The faults that the gateway tolerates in the version that it uses.
         package var toleratedFaults: ConfigurationErrors? {
@@ -114,6 +117,22 @@ package struct SiteStore: Sendable {
 
     static func isVersion(_ name: String) -> Bool { name.hasPrefix(versionFolder) }
 
+    /// The names of the newest version's files that have got other contents in the folder of `covey.toml` since the
+    /// site has had its copy. An older file there is a leftover, and one that `covey.toml` names is the board's own.
+    package func renewedFiles(beside local: GatewayConfiguration) -> [String] {
+        let versions: [SiteVersion] = versions
+        let own: [String?] = local.namedFiles.map(\.path) + [local.file?.path]
+        return (versions.first?.namedFiles ?? [:]).filter { name, contents in
+            let path: String = Paths.absolute(name, in: local.folder)
+            var status = stat()
+            guard !own.contains(path), stat(path, &status) == 0,
+                let first: SiteVersion = versions.prefix(while: { $0.files[name] == contents }).last
+            else { return false }
+            let written = UnixTime(Int64(status.st_mtim.tv_sec) &* 1000 &+ Int64(status.st_mtim.tv_nsec) / 1_000_000)
+            return written > first.header.time && (try? File.read(path, limit: Self.fileLimit)) != contents
+        }.keys.sorted()
+    }
+
     /// Removes a version, and the secrets that no other has.
     func remove(_ key: SiteVersion.Key) {
         files.remove(Self.name(of: key))
@@ -176,7 +195,8 @@ package struct SiteStore: Sendable {
             }
             do {
                 return Resolution(
-                    configuration: try merge(version, into: local, path: path), applied: header.key, refused: refused)
+                    configuration: try merge(version, into: local, path: path), applied: header.key, refused: refused,
+                    renewedFiles: renewedFiles(beside: local))
             } catch {
                 refused.append((header.key, error))
             }

@@ -31,7 +31,7 @@ actor Invitations {
         else {
             throw APIError(
                 .conflict, "this gateway is in no cluster with a key",
-                hint: "sudo covey init --site FILE sets up the first board of a site")
+                hint: "run sudo covey invite on a board whose covey.toml is valid; a [cluster] there needs `key_file`")
         }
         guard cluster.certificates == nil else {
             throw APIError(

@@ -1,0 +1,144 @@
+import APIClient
+import APIDocuments
+import Commissioning
+import ConnectorKit
+import Console
+import Gateway
+import Model
+import Settings
+import TOMLConfiguration
+
+/// Puts a ``ConfigurationEdit`` into effect: all of it, or nothing.
+struct EditInstallation {
+    private static let siteName: String = "site file"
+
+    let client: DaemonClient
+    let dialog: Dialog
+    var isForced: Bool = false
+
+    private let report: SetupReport = SetupReport()
+
+    /// Prints the faults of the text, each with its line, and throws if there are any.
+    func check(_ text: String, named name: String, of stored: StoredConfiguration) throws -> ConfigurationEdit {
+        let gateways: [GatewayDocument] = stored.version == nil ? [] : (try? client.document("/v1/gateways")) ?? []
+        let ofPeers: [LocalEntryDocument] = gateways.filter { !$0.isSelf }.flatMap { $0.localEntries ?? [] }
+        do {
+            return try ConfigurationEdit(
+                text, named: name, of: stored, notifiersOfPeers: ofPeers.filter { $0.section == "notify" }.map(\.name))
+        } catch {
+            let output = Output()
+            for line in error.lines { try output.line(printable(line)) }
+            try output.flush()
+            throw Failure(.unhealthy, "the text has errors, and nothing was changed")
+        }
+    }
+
+    func run(_ edit: ConfigurationEdit) throws {
+        let path: String = edit.stored.path
+        let isRunning: Bool = (try? client.get("/v1/version")) != nil
+        var waiting: [String] = []
+        switch (edit.site, edit.order) {
+        case (nil, _) where !isRunning: try write(edit.board, of: edit)
+        case (let site?, _) where !isRunning, (let site?, .bothAtRestart):
+            try installAtRestart(site, of: edit, isRunning: isRunning)
+        case (let site?, .siteFirst):
+            // The gateway compares the site file with the entries that it has in use.
+            _ = try? client.reload()
+            try apply(site, of: edit)
+            do { waiting = try installBoard(of: edit) } catch {
+                try SiteChange(client: client).post("/v1/site/rollback?force")
+                throw error
+            }
+        case (let site, _):
+            waiting = try installBoard(of: edit)
+            do { if let site { try apply(site, of: edit) } } catch {
+                // A site file that only some peer refuses is in use here.
+                if try StoredConfiguration(path: path).version == edit.stored.version { try restoreBoard(of: edit) }
+                throw error
+            }
+        }
+        for note in edit.notes + advice(after: edit) { try report.say(printable(note)) }
+        guard isRunning else { return try sayHowToStart(path) }
+        try restart(for: waiting, path: path)
+        let isChanged: Bool = edit.site != nil || edit.board != edit.stored.texts.board
+        try report.say(isChanged ? "the changes are saved" : "the text is unchanged, and the gateway uses it")
+    }
+
+    private func write(_ text: String, of edit: ConfigurationEdit) throws {
+        if edit.board != edit.stored.texts.board { _ = try SetupFile(path: edit.stored.path).write(text) }
+    }
+
+    /// Returns the changes that need a restart. The gateway has other rights than this command, so it may still refuse.
+    private func installBoard(of edit: ConfigurationEdit) throws -> [String] {
+        try write(edit.board, of: edit)
+        do { return try client.reload().waiting } catch let failure as Failure {
+            try restoreBoard(of: edit)
+            throw Failure(failure.code, "nothing was changed, as " + failure.message)
+        }
+    }
+
+    private func restoreBoard(of edit: ConfigurationEdit) throws {
+        try write(edit.stored.texts.board, of: edit)
+        _ = try? client.reload()
+    }
+
+    private func apply(_ site: SiteBundle, of edit: ConfigurationEdit) throws {
+        let request: String = SiteBundle.request(path: Self.siteName, text: site.text, files: site.files)
+        // The edit has the notes about lines, with their places in its text.
+        try SiteChange(client: client).post("/v1/site/apply" + (isForced ? "?force" : ""), body: request) {
+            !$0.hasPrefix(Self.siteName + ":")
+        }
+        for name in site.fileNames { try report.say(printable("all boards now have a copy of \(name)")) }
+    }
+
+    private func installAtRestart(_ site: SiteBundle, of edit: ConfigurationEdit, isRunning: Bool) throws {
+        let path: String = edit.stored.path
+        let canStart: Bool = ServiceCommand.canStart(path)
+        guard canStart || !isRunning else {
+            throw Failure(
+                .unhealthy,
+                "nothing was changed, as these changes of the two parts depend on each other: "
+                    + "save them in two steps, or while the gateway is stopped")
+        }
+        if !isForced, let local: GatewayConfiguration = edit.stored.local,
+            let interruption: String = StoredSite(local).interruption(by: edit.merged)
+        {
+            throw Failure(.unhealthy, interruption + "; --force applies it anyway")
+        }
+        try RestartInstallation(
+            path: path, local: edit.local, siteName: Self.siteName, siteText: site.text, files: site.files
+        ).run {
+            try write(edit.board, of: edit)
+            if canStart { try report.restartService() }
+        }
+    }
+
+    /// What the new entries need from the installer.
+    private func advice(after edit: ConfigurationEdit) -> [String] {
+        func advice(for configuration: GatewayConfiguration) -> [String] {
+            configuration.advice + configuration.installationAdvice + configuration.accessWarnings
+                + configuration.monitoring.alarmsWithoutNotifier().map { "\($0.text): \($0.remedy)" }
+        }
+        let known: [String] = edit.stored.merged.map(advice) ?? []
+        let sandbox: [Finding] = ServiceCommand.canStart(edit.stored.path) ? DriverDropIn.findings(edit.merged) : []
+        return advice(for: edit.merged).filter { !known.contains($0) }
+            + sandbox.map {
+                "the service's sandbox: " + [$0.text, $0.remedy].compactMap(\.self).joined(separator: "; run ")
+            }
+    }
+
+    private func sayHowToStart(_ path: String) throws {
+        let hasStarted: Bool = (try? client.get("/v1/version")) != nil
+        try report.say(
+            "the changes are saved"
+                + (hasStarted ? "" : ", but the gateway does not run: " + ServiceCommand.start(path)))
+    }
+
+    private func restart(for changes: [String], path: String) throws {
+        guard !changes.isEmpty else { return }
+        try report.say(printable("these changes need a restart of the gateway: " + changes.joined(separator: ", ")))
+        guard ServiceCommand.canStart(path), dialog.confirm("Restart it now?") else { return }
+        try report.restartService()
+        try report.say("the gateway has restarted")
+    }
+}
