@@ -57,6 +57,33 @@ struct SiteSetup {
         try report.say("next: sudo covey invite prints the command that adds a board")
     }
 
+    /// Makes a single board a site with the board's name, so that its topics and rows stay as they are.
+    func convert(_ single: SiteBoard, address: String?) throws {
+        var board: SiteBoard = single
+        let stored = try StoredConfiguration(path: path)
+        let text: String = try board.makeSiteFile(from: stored.texts.site, address: address)
+        let move: EntryMove = try board.planMove(
+            to: text, attachments: Attachments(folder: nil, takenNames: stored.siteFiles))
+        try board.adopt(move)
+        let local: GatewayConfiguration = try board.planned
+        var places: [String: String] = move.attachments.sources
+        for kept in stored.siteFiles { places[kept] = Paths.keptAttachment }
+        let bundle: SiteBundle
+        do {
+            bundle = try SiteBundle(path: path, known: stored.siteFiles, contents: move.siteText, places: places)
+        } catch {
+            throw SiteChange.report(error.errors.map { MoveInstallation.text(of: $0, in: move) })
+        }
+        let installation = MoveInstallation(
+            move: move, path: path, local: local, siteName: "the site file", siteText: bundle.text,
+            files: bundle.files.merging(single.brokerPasswords) { named, _ in named })
+        try installation.check()
+        if let address = bundle.configuration.site?.address { try check(address, for: stored.local ?? local) }
+        try installation.describe()
+        try installation.atRestart.run { try write(board, nil) }
+        if ServiceCommand.canStart(path) { try setUpAddress(onlyIfAny: true) }
+    }
+
     private static func text(ofSiteFile file: String) throws -> String {
         do { return String(decoding: try SettingsFile(path: file).bytes, as: UTF8.self) } catch {
             throw SiteChange.report(error.lines)

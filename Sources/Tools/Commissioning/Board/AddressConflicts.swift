@@ -33,10 +33,11 @@ struct AddressConflicts {
         }
         let isOwn = FoundInterface.all.contains { $0.host == host && !$0.isFloating }
         guard !isOwn, !FoundInterface.defaultRoutes.contains(where: { $0.router == host }) else {
+            let advice: String = isOwn ? ", or first give this board another one" : ""
             throw Failure(
                 .unhealthy,
-                "\(host) is \(isOwn ? "this board's own address" : "the router"): give the site an address that no machine has"
-            )
+                "\(host) is \(isOwn ? "this board's own address" : "the router"): "
+                    + "give the site an address that no machine has" + advice)
         }
         guard isInstalled || system.isInNetwork(host) else {
             let fault = InstalledAddress.networkFault(for: host)

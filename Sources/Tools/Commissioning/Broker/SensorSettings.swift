@@ -50,7 +50,7 @@ package struct SensorSettings {
 
     /// In seconds. Until a sensor notices that its broker has died, its messages go into the dead connection. A single
     /// board prints it too, so that a second one needs no visit to each sensor.
-    private static let keepAlive: Int = 10
+    package static let keepAlive: Int = 10
 
     /// They are meant to be copied, so they must not be wrapped.
     package var lines: [String] {

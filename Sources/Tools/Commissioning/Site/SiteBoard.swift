@@ -38,12 +38,60 @@ package struct SiteBoard {
         configuration = try Self.load(text, path)
     }
 
+    /// For a gateway that runs, and so keeps even the installed file.
+    package init(running path: String) throws {
+        self.path = path
+        file = SetupFile(path: path)
+        try file.checkWritable()
+        kept = try StoredConfiguration.text(at: path)
+        configuration = try Self.load(kept, path)
+    }
+
     package var name: String { configuration.gateway.name }
     package var isInCluster: Bool { configuration.cluster != nil }
 
     /// `true` if the board has an upload, or a broker besides the named one.
     package func usesOtherServers(than broker: String?) -> Bool {
         !configuration.uploads.isEmpty || configuration.brokers.contains { $0.name != broker }
+    }
+
+    /// The port of the broker on this board, which its sensors lose with it; `nil` if it has none.
+    package var ownBrokerPort: Int? {
+        configuration.brokers.first { $0.address.isLoopback && $0.siteAddress == nil }?.address.port
+    }
+
+    /// Returns the site file with which this board's names stay as they are, and gives up its own `[site]` for that.
+    /// Writes nothing.
+    ///
+    /// - Parameter stored: The site file that the board has already.
+    package mutating func makeSiteFile(from stored: String?, address: String?) throws -> String {
+        var own = ConfigurationText(kept)
+        var site = ConfigurationText(stored ?? "")
+        let position: Int? = own.positions(of: "site").first
+        if site.positions(of: "site").isEmpty {
+            site.insert([position.map(own.copy) ?? ConfigurationText("[site]").tables[1]], before: nil)
+        }
+        if let position { own.remove(at: position, keepsComments: false) }
+        guard position != nil || configuration.site == nil, !site.tables[0].has("site"),
+            let table: Int = site.positions(of: "site").first
+        else { throw Failure(.usage, "nothing was changed: write `site` as a table [site], with sudo covey edit") }
+        if !site.tables[table].has("name") { site.tables[table].set("name", to: TOMLText.quoted(name)) }
+        if let address {
+            site.tables[table].set("address", to: TOMLText.quoted(address))
+            if let port: Int = ownBrokerPort, port != LocalBroker.port { site.tables[table].set("port", to: "\(port)") }
+        }
+        // The name of the host may change, and the site has it now.
+        kept =
+            configuration.gateway.name == Paths.hostName && !own.tables[0].has("gateway")
+            ? own.text(namingGateway: name) : own.text
+        return site.text
+    }
+
+    /// The passwords of an `address` in `covey.toml`, as files of a site file.
+    package var brokerPasswords: [String: [UInt8]] {
+        (configuration.site?.address?.passwordFiles ?? [:]).reduce(into: [:]) { files, password in
+            files[password.key.attachment] = try? File.read(password.value, limit: 4096)
+        }
     }
 
     /// Plans the move of the entries that any board can run to a site file. Changes nothing.
