@@ -1,7 +1,7 @@
-"""A Tasmota sensor `greenhouse` and a Tasmota relay `heater`, with QoS 0, last wills and a keep-alive of 5 s.
+"""A Tasmota sensor `greenhouse` and the Tasmota relays `heater` and `lamp`, with QoS 0, last wills and a keep-alive of 5 s.
 
 They use the broker and the login in /dev/shm/login. The sensor sends the number in /dev/shm/temperature once a second. Each message has
-a counter, which is printed like each change of the relay.
+a counter, which is printed like each change of a relay.
 """
 
 import itertools
@@ -11,7 +11,7 @@ import time
 
 import paho.mqtt.client as mqtt
 
-power = "OFF"
+power = {"heater": "OFF", "lamp": "OFF"}
 
 
 def log(text: str) -> None:
@@ -24,14 +24,13 @@ def announce(client: mqtt.Client, name: str, *_: object) -> None:
 
 
 def obey(client: mqtt.Client, name: str, message: mqtt.MQTTMessage) -> None:
-    global power
     wanted = message.payload.decode().upper()
     if message.topic.endswith("/POWER"):
-        if wanted in ("ON", "OFF") and wanted != power:
-            power = wanted
-            log(f"heater {power}")
-        client.publish(f"stat/{name}/POWER", power)
-    client.publish(f"stat/{name}/RESULT", json.dumps({"POWER": power}))
+        if wanted in ("ON", "OFF") and wanted != power[name]:
+            power[name] = wanted
+            log(f"{name} {wanted}")
+        client.publish(f"stat/{name}/POWER", power[name])
+    client.publish(f"stat/{name}/RESULT", json.dumps({"POWER": power.get(name)}))
 
 
 def connect(name: str, login: list[str]) -> mqtt.Client:
@@ -53,7 +52,7 @@ for number in itertools.count(1):
         login = entered
         for old in clients:
             old.disconnect()
-        clients = [connect("heater", login), connect("greenhouse", login)]
+        clients = [connect("heater", login), connect("greenhouse", login), connect("lamp", login)]
     temperature = float(pathlib.Path("/dev/shm/temperature").read_text())
     values = {"AM2301": {"Temperature": temperature}, "Counter": {"C1": number}, "TempUnit": "C"}
     clients[1].publish("tele/greenhouse/SENSOR", json.dumps(values))

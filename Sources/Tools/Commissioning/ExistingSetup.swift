@@ -1,7 +1,6 @@
 import ConnectorKit
 import Console
 import Drivers
-import Gateway
 import Posix
 package import Settings
 package import TOMLConfiguration
@@ -10,8 +9,12 @@ package import TOMLConfiguration
 package struct ExistingSetup: Sendable {
     package let text: String
     package let configuration: GatewayConfiguration
+    /// ``configuration`` with the site file.
+    package let merged: GatewayConfiguration
+    package let hasSiteFile: Bool
+
     /// `true` if the gateway's sensors are those of a site.
-    package let isInSite: Bool
+    package var isInSite: Bool { hasSiteFile || configuration.site?.address != nil }
 
     /// `nil` if the file has no settings that a person has made. Throws if it has faults. A missing password file is
     /// none, as `covey init` may be about to make it.
@@ -24,15 +27,15 @@ package struct ExistingSetup: Sendable {
                 .usage, faults.lines.joined(separator: "; ") + "; correct the file, or replace it with --force")
         }
         text = ConfigurationText(try File.readText(path, limit: 4 << 20)).text
-        isInSite =
-            configuration.site?.address != nil
-            || !SiteStore.open(of: configuration, \.headers).isEmpty
+        hasSiteFile = StoredSite(configuration).hasVersions
+        merged = hasSiteFile ? StoredSite(configuration).configuration : configuration
     }
 
     /// The configured broker at this address.
     package func broker(at address: HostPort) -> BrokerConfiguration? {
-        configuration.brokers.first {
-            $0.address == address || $0.address.isLoopback && address.isLoopback && $0.address.port == address.port
+        merged.brokers.first {
+            $0.address == address || $0.siteAddress == address.host && $0.address.port == address.port
+                || $0.address.isLoopback && address.isLoopback && $0.address.port == address.port
         }
     }
 

@@ -93,7 +93,7 @@ package struct SetupPlan: Sendable {
 
     /// Those that ``existing`` does not have.
     package var newBrokers: [Broker] {
-        let known = existing?.configuration.brokers.map(\.name) ?? []
+        let known = existing?.merged.brokers.map(\.name) ?? []
         return brokers.filter { !known.contains($0.name) }
     }
 
@@ -131,7 +131,7 @@ extension SetupPlan {
         for line in lines { text += Self.section(line) }
         if recordsHealth { text += healthDevice }
         if let upload {
-            let taken = existing?.configuration.uploads.map(\.name) ?? []
+            let taken = existing?.merged.uploads.map(\.name) ?? []
             let name = (["cloud"] + (2...taken.count + 2).map { "cloud-\($0)" }).first { !taken.contains($0) }
             text += Self.section("[[upload]]", [("name", name), ("sink", "http"), ("url", upload)])
         }

@@ -1,6 +1,6 @@
 # shellcheck shell=bash disable=SC2154,SC1091
-# A board with the tutorial, the README's alarm, a thermostat and an upload becomes a site of two, with no further edit. Then each board
-# loses its cable, its card and its power while the heater runs. boards.sh defines the variables and functions.
+# A board with the tutorial, the README's alarm, a thermostat, an upload and a subscriber becomes a site of two, with no further edit. Then each
+# board loses its cable, its card and its power while the heater runs. boards.sh defines the variables and functions.
 
 . "$here/sites.sh"
 boards=(north south)
@@ -12,7 +12,7 @@ on north 'cp covey.deb /root && clock_synchronized'
 typed north 'apt install --yes ./covey.deb mosquitto keepalived' | sed -n 1p
 answered north 'covey init' y '' '' '' '' >"$folder/init"
 on north "install -m 640 -g covey /dev/null /etc/covey/phone.token && echo secret >/etc/covey/phone.token
-cat >>/etc/covey/covey.toml <<'TOML'
+cat >/root/entries <<'TOML'
 
 [[upload]]
 name = \"tutorial\"
@@ -43,14 +43,26 @@ topic    = [\"tele/heater/SENSOR\", \"tele/heater/LWT\"]
 decoder  = \"tasmota\"
 commands = \"tasmota\"
 
+[[device]]
+id       = \"lamp\"
+driver   = \"mqtt\"
+topic    = \"tele/lamp/SENSOR\"
+decoder  = \"tasmota\"
+commands = \"tasmota\"
+
 [[control]]
 name      = \"heating\"
 device    = \"heater\"
 series    = \"greenhouse/AM2301.Temperature\"
 on_below  = 16
 off_above = 18
-TOML
-systemctl reload covey"
+TOML"
+add_entries() {
+    typed "$1" 'EDITOR="cat /root/entries >>" covey edit'
+}
+add_entries north
+operator=$(on north 'covey site password operator')
+link=$(on north 'covey web' | grep -o 'https://[^ ]*#[^ ]*')
 
 set_temperature() {
     echo "$1" >/dev/shm/temperature.new
@@ -98,6 +110,15 @@ set_immutable() {
         ioctl(\$file, 0x40086602, \$flags = pack(\"l\", unpack(\"l\", \$flags) & ~16 | 16 * $2)) or die \"\$_: \$!\";
     }' {} +"
 }
+# serves HOST: succeeds if a subscriber there gets a value and switches the lamp, and the phone is signed in.
+serves() {
+    local login=(-h "$1" -u operator -P "$operator") wanted=ON
+    [ "$(sed -n 's/.* lamp //p' "$folder/devices" | tail -n 1)" != ON ] || wanted=OFF
+    mosquitto_sub "${login[@]}" -t covey/north/greenhouse/Counter.C1 -R -C 1 -W 5 >/dev/null &&
+        mosquitto_rr "${login[@]}" -V 311 -t covey-set/north/lamp -e covey-result/north/lamp -m "${wanted,,}" -W 10 | grep -q '"done"' &&
+        [ "$(sed -n 's/.* lamp //p' "$folder/devices" | tail -n 1)" = $wanted ] &&
+        curl --silent --fail --insecure --max-time 5 --header "Authorization: Bearer ${link##*=}" "https://$1:8474/v1/latest" >/dev/null
+}
 frosts=0
 # freezes: a frost comes and goes, and the phone gets each once.
 freezes() {
@@ -120,18 +141,38 @@ frosts=1
 eventually 10 is_told 1 'ALARM frost'
 eventually 10 has_switched ON
 
-on north "printf '[site]\nname = \"farm\"\naddress = \"$address\"\n' >/root/site.toml"
-typed north 'covey init --site site.toml'
-set_sensor sensor "$(on north 'covey site password sensor')"
+eventually 10 serves 10.80.0.1
+
 new_board south
 on south clock_synchronized
-invite north south
+answered north 'covey invite' "$address" | tee "$folder/invite"
+typed south "$(grep -o 'covey init --join .*' "$folder/invite")"
+set_sensor sensor "$(on north 'covey site password sensor')"
 for board in "${boards[@]}"; do eventually 20 is_ready "$board"; done
 typed north 'covey status'
 typed south 'covey doctor' | tee "$folder/doctor" | grep survival
 ! grep -q '^warning  *survival' "$folder/doctor" || fail "doctor finds an entry that could move"
 thaws
 say "the alarm and the heater have continued while the site began"
+eventually 10 serves "$address"
+
+# The alarm is shared, and names a notifier that is not.
+on south "cat >/root/entries <<'TOML'
+[[notify]]
+name = \"node-red\"
+url  = \"http://127.0.0.1:1880/\"
+faults = false
+[[alarm]]
+name   = \"heat\"
+series = \"greenhouse/AM2301.Temperature\"
+above  = 40
+notify = [\"node-red\", \"phone\"]
+TOML"
+add_entries south
+on north 'covey site show' | grep -q '"heat"' || fail "the new alarm is not shared"
+as_sensor mosquitto_pub -r -t cellar/climate -m '{"humidity": 80}'
+typed south 'covey init --yes'
+on north 'covey site show' | grep -q cellar/climate || fail "the new sensor is not shared"
 
 for failure in cable card power; do
     for board in "${boards[@]}"; do
@@ -146,6 +187,7 @@ for failure in cable card power; do
         esac
         eventually 10 is_recorded "$survivor"
         freezes
+        eventually 10 serves "$address"
         [ "$failure" = card ] || eventually 10 is_told $((deaths + 1)) "FAULT.*gateway $board does not answer"
         case $failure in
         cable) ip link set "$board" master boards ;;

@@ -1,3 +1,4 @@
+import APIClient
 import Commissioning
 import Console
 import Devices
@@ -9,7 +10,7 @@ import Posix
 import Settings
 import TOMLConfiguration
 
-/// `covey init` without a site: finds sensors, asks, and only then changes the broker and the configuration.
+/// `covey init`: finds sensors, asks, and only then changes the broker and the configuration.
 struct BoardSetup {
     private let path: String
     private let settings: SetupOptions
@@ -120,7 +121,7 @@ struct BoardSetup {
         let opens = opensBroker && survey.isDefault
         if opens { survey.logInAsGateway() }
         guard opens || survey.hasAnswered else { return }
-        let configured = existing?.configuration.devices(at: survey.planned.name) ?? []
+        let configured = existing?.merged.devices(at: survey.planned.name) ?? []
         var proposal = DeviceProposal(
             survey.outcome.survey.messages, senders: survey.outcome.survey.senders,
             gateway: plan.gateway ?? existing?.configuration.gateway.name, beside: configured)
@@ -188,7 +189,7 @@ struct BoardSetup {
     }
 
     private func showReadings(_ surveys: [BrokerSurvey]) throws {
-        let configuration = try load(plan)
+        let configuration = try editOfSite()?.merged ?? load(plan)
         try report.found(levels)
         for survey in surveys where plan.brokers.contains(where: { $0.name == survey.planned.name }) {
             let name = survey.planned.name
@@ -218,12 +219,25 @@ struct BoardSetup {
         }
     }
 
+    /// In a site, the additions are an edit, which gives the other boards those that they can run.
+    private func editOfSite() throws -> ConfigurationEdit? {
+        guard existing?.hasSiteFile == true else { return nil }
+        let stored = try StoredConfiguration(path: absolutePath(path))
+        return try installation.check(
+            ConfigurationTexts(board: plan.text, site: stored.texts.site).joined, named: path, of: stored)
+    }
+
+    private var installation: EditInstallation {
+        EditInstallation(client: DaemonClient(path: existing?.configuration.api.socket ?? ""), dialog: dialog)
+    }
+
     // MARK: The changes
 
     private func finish() async throws {
         try checkLoginsAreWritten()
         let isChanged = plan.text != existing?.text
-        if isChanged, !dialog.confirm(existing == nil ? "Write \(path)?" : "Add to \(path)?") {
+        let target: String = existing?.hasSiteFile == true ? "the site" : path
+        if isChanged, !dialog.confirm(existing == nil ? "Write \(path)?" : "Add to \(target)?") {
             throw Failure(.unhealthy, "nothing was written")
         }
         try report.emptyLine()
@@ -235,8 +249,9 @@ struct BoardSetup {
             if LocalBroker.state == .missing { try report.say("installing mosquitto with apt") }
             try LocalBroker.open()
         }
+        if isChanged, let edit: ConfigurationEdit = try editOfSite() { return try installation.run(edit) }
         let configuration = try load(plan, files: .fault)
-        if isChanged { try write(configuration) } else { try report.say("there is nothing to add to \(path)") }
+        if isChanged { try write(configuration) } else { try report.say("there is nothing to add to \(target)") }
 
         let canStart = ServiceCommand.canStart(path)
         let needsStart = isChanged || opensBroker || !(canStart && ServiceCommand.isRunning)

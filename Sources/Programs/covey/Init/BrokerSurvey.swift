@@ -36,12 +36,12 @@ struct BrokerSurvey: Sendable {
         _ options: SetupOptions, services: [FoundService], existing: ExistingSetup?,
         load: (SetupPlan) throws -> GatewayConfiguration
     ) throws -> [BrokerSurvey] {
-        // The site file has the brokers and sensors of a site.
-        if existing?.isInSite ?? false, options.broker.isEmpty { return [] }
         var plan = SetupPlan()
-        plan.brokers = options.brokers(services: services)
+        // Whatever answers at the loopback address of a site's board is no broker for the other boards.
+        let isInSite: Bool = existing?.isInSite ?? false
+        if !isInSite || !options.broker.isEmpty { plan.brokers = options.brokers(services: services) }
         plan.nameBrokers(after: try load(plan).brokers.map(\.address))
-        let configured = existing?.configuration.brokers ?? []
+        let configured = existing?.merged.brokers ?? []
         var surveys: [BrokerSurvey] = []
         for (index, settings) in try load(plan).brokers.enumerated() {
             let origin: Origin = !options.broker.isEmpty ? .named : index == 0 ? .assumed : .announced
@@ -86,7 +86,10 @@ struct BrokerSurvey: Sendable {
     static func listen(at surveys: [BrokerSurvey], for duration: Duration) async -> [BrokerSurvey] {
         await withTaskGroup(of: (Int, BrokerSearch.Outcome).self) { group in
             for (index, survey) in surveys.enumerated() {
-                let search = BrokerSearch(broker: survey.settings, duration: duration, timeout: connectTime)
+                var broker: BrokerConfiguration = survey.settings
+                // The sensors are at the board that has the virtual IP.
+                broker.address.host = broker.siteAddress ?? broker.address.host
+                let search = BrokerSearch(broker: broker, duration: duration, timeout: connectTime)
                 group.addTask { (index, await search.run()) }
             }
             var surveys = surveys
