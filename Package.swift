@@ -421,7 +421,7 @@ addFolder(
                 "APIDocuments", "CAvahiSearch", "Catalogue", "ClusterLink", "ConnectorKit", "Console", "APIClient",
                 "Decoders",
                 "Devices", "Drivers", "GPIOLines", "Gateway", "GatewayCore", "GatewayLog", "MQTTLink", "Model", "Posix",
-                "SavedFiles", "Settings", "SiteVersions", "TLS", "TOMLConfiguration", "Threads", logging,
+                "Rules", "SavedFiles", "Settings", "SiteVersions", "TLS", "TOMLConfiguration", "Threads", logging,
             ], small),
         module(
             "Doctor",

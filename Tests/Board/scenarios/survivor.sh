@@ -151,7 +151,7 @@ set_sensor sensor "$(on north 'covey site password sensor')"
 for board in "${boards[@]}"; do eventually 20 is_ready "$board"; done
 typed north 'covey status'
 typed south 'covey doctor' | tee "$folder/doctor" | grep survival
-! grep -q '^warning  *survival' "$folder/doctor" || fail "doctor finds an entry that could move"
+! grep -q 'as only it has them' "$folder/doctor" || fail "doctor finds an entry that could move"
 thaws
 say "the alarm and the heater have continued while the site began"
 eventually 10 serves "$address"

@@ -27,8 +27,8 @@ def above_divider(entries):
     return replacing("\n#### SITE FILE", entries + "\n#### SITE FILE")
 
 
-def token_of_test():
-    assert covey("notify", "test", "phone", "--socket", south.socket)[0] == 0
+def token_of_test(notifier="phone"):
+    assert covey("notify", "test", notifier, "--socket", south.socket)[0] == 0
     return tokens[-1]
 
 
@@ -65,6 +65,7 @@ assert token_of_test() == "Bearer second" and "file-unshared" not in conditions(
 (folder / "copy/phone.token").write_text("third\n")
 (folder / "copy/site.toml").write_text(site())
 assert covey("site", "apply", "copy/site.toml", "--socket", south.socket)[0] == 0
+(folder / "phone.token").write_text("second\n")
 succeeds(north, lambda text: text.replace("\n", "\r\n"))
 assert token_of_test() == "Bearer third" and "file-unshared" not in conditions()
 
@@ -72,6 +73,7 @@ assert token_of_test() == "Bearer third" and "file-unshared" not in conditions()
 board.write_text(board.read_text() + alarm("own"))
 output = succeeds(north, adding('\n[[notify]]\nname = "node-red"\nurl = "http://127.0.0.1:9/"\n'))
 assert 'notify = ["node-red", "phone"]' in board.read_text() and "only this board has these" in output
+assert 'notify = ["phone", "node-red"]' in site()
 north.send("air", t=0)
 active = until("both are active", lambda: len(alarms := north.get("/v1/status")["alarms"]) == 2 and alarms)
 succeeds(north, lambda text: text, answers="\n")
@@ -90,4 +92,31 @@ assert code == 1 and "meanwhile" in output and "late" in (folder / "north.draft.
 before = board.read_text()
 code, output = edit(north, lambda text: text.replace("The clock", "A clock").partition("[[state]]")[0])
 assert code != 0 and "--force" in output and board.read_text() == before and alarm_names(north) == ["frost"]
+
+# Another secret of the same name, in a folder of its own.
+(folder / "chat").mkdir()
+(folder / "chat/phone.token").write_text("of-chat\n")
+CHAT = PHONE.replace('"phone"', '"chat"').replace("/phone.token", "/chat/phone.token")
+board.write_text(board.read_text() + CHAT)
+assert covey("site", "move", "--config", board)[0] == 0
+(folder / "chat/phone.token").write_text("renewed\n")
+succeeds(north, lambda text: text)
+assert (token_of_test("chat"), token_of_test()) == ("Bearer renewed", "Bearer third")
+succeeds(north, lambda text: text[:text.index('[[notify]]\nname = "chat"')])
+
+# A relay of the site gets a control, and a further entry of it cannot use the board's broker.
+RELAY = '\n[[device]]\nid = "heater"\ndriver = "mqtt"\nbroker = "nas"\ntopic = "tele/heater/SENSOR"\ndecoder = "tasmota"\n'
+succeeds(north, adding('\n[[broker]]\nname = "nas"\nurl = "mqtt://0.0.0.0:9"\n' + RELAY + 'commands = "tasmota"\n'))
+succeeds(north, above_divider('[[control]]\nname = "heating"\ndevice = "heater"\nseries = "air/t"\non_below = 1\noff_above = 2\n'))
+assert "heating" in site()
+code, output = edit(north, adding('\n[[broker]]\nname = "own"\nurl = "mqtt://127.0.0.1:9"\n' + RELAY.replace("nas", "own")))
+assert code == 1 and "only this one has broker own" in output, output
+
+# A change that south refuses, and one that south could not know to be the newest.
+succeeds(south, adding(WIRED.replace("wired", "probe")))
+code, output = edit(north, adding(RELAY.replace("heater", "probe")))
+assert code == 1 and "undone, as south cannot use it" in output and "probe" not in site(), output
+south.stop()
+code, output = edit(south, adding(alarm("door")))
+assert code != 0 and "needs a running gateway" in output, output
 print("passed")

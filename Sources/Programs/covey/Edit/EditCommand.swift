@@ -19,7 +19,9 @@ struct EditCommand: ParsableCommand {
     @Option(help: "The gateway's configuration.", completion: .file(extensions: ["toml"]))
     var config: String = ServiceCommand.configuration
 
-    @Flag(help: "Apply the text even if it removes all that the boards share, or interrupts the virtual IP.")
+    @Flag(
+        help:
+            "Apply the text even if it removes all that the boards share, moves the virtual IP, or a board refuses it.")
     var force: Bool = false
 
     @OptionGroup var daemon: DaemonOptions

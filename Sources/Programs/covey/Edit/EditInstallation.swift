@@ -36,6 +36,12 @@ struct EditInstallation {
     func run(_ edit: ConfigurationEdit) throws {
         let path: String = edit.stored.path
         let isRunning: Bool = (try? client.get("/v1/version")) != nil
+        // The other boards may have a newer version, which this one would replace.
+        guard isRunning || edit.site == nil || edit.local.cluster == nil else {
+            throw Failure(
+                .noDaemon,
+                "nothing was changed, as the site's part needs a running gateway: " + ServiceCommand.start(path))
+        }
         var waiting: [String] = []
         switch (edit.site, edit.order) {
         case (nil, _) where !isRunning: try write(edit.board, of: edit)
@@ -46,17 +52,20 @@ struct EditInstallation {
             _ = try? client.reload()
             try apply(site, of: edit)
             do { waiting = try installBoard(of: edit) } catch {
-                try SiteChange(client: client).post("/v1/site/rollback?force")
+                try rollBack()
                 throw error
             }
         case (let site, _):
             waiting = try installBoard(of: edit)
             do { if let site { try apply(site, of: edit) } } catch {
-                // A site file that only some peer refuses is in use here.
-                if try StoredConfiguration(path: path).version == edit.stored.version { try restoreBoard(of: edit) }
+                // A site file that is only late at some peer is in use here.
+                if try StoredConfiguration(path: path).texts.site == edit.stored.texts.site {
+                    try restoreBoard(of: edit)
+                }
                 throw error
             }
         }
+        try StoredSite(edit.local).record(edit.site?.files ?? [:], from: edit.sources)
         for note in edit.notes + advice(after: edit) { try report.say(printable(note)) }
         guard isRunning else { return try sayHowToStart(path) }
         try restart(for: waiting, path: path)
@@ -84,11 +93,30 @@ struct EditInstallation {
 
     private func apply(_ site: SiteBundle, of edit: ConfigurationEdit) throws {
         let request: String = SiteBundle.request(path: Self.siteName, text: site.text, files: site.files)
-        // The edit has the notes about lines, with their places in its text.
-        try SiteChange(client: client).post("/v1/site/apply" + (isForced ? "?force" : ""), body: request) {
-            !$0.hasPrefix(Self.siteName + ":")
+        func refusing() throws -> [String] {
+            try client.site().gateways.filter { $0.state == .alive && $0.fault != nil }.map(\.name)
+        }
+        let change = SiteChange(client: client)
+        let known: [String] = try refusing()
+        do {
+            // The edit has the notes about lines, with their places in its text.
+            try change.post("/v1/site/apply" + (isForced ? "?force" : ""), body: request) {
+                !$0.hasPrefix(Self.siteName + ":")
+            }
+        } catch {
+            let new: [String] = ((try? refusing()) ?? []).filter { !known.contains($0) }
+            guard !isForced, !new.isEmpty,
+                try StoredConfiguration(path: edit.stored.path).version != edit.stored.version
+            else { throw error }
+            try rollBack()
+            throw Failure(
+                .unhealthy, printable("the change is undone, as \(new.joined(separator: ", ")) cannot use it"))
         }
         for name in site.fileNames { try report.say(printable("all boards now have a copy of \(name)")) }
+    }
+
+    private func rollBack() throws {
+        try SiteChange(client: client, printsResult: false).post("/v1/site/rollback?force") { _ in false }
     }
 
     private func installAtRestart(_ site: SiteBundle, of edit: ConfigurationEdit, isRunning: Bool) throws {

@@ -139,6 +139,11 @@ struct SetupReport {
         try flush()
     }
 
+    func list(_ items: [String]) throws {
+        for item in items { try write("- ", text: item) }
+        try flush()
+    }
+
     func table(_ table: Table) throws {
         for line in table.lines(terminal) { try output.line(line) }
         try flush()

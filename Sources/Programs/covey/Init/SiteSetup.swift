@@ -44,6 +44,7 @@ struct SiteSetup {
         if move.changesFiles { try installation.check() }
         if let address = bundle.configuration.site?.address { try check(address, for: local) }
         try move.attachments.copyToFolder()
+        try installation.recordFiles()
         if text != given { _ = try SetupFile(path: file).write(text) }
         try installation.describe()
         if sharing != nil {
@@ -79,6 +80,7 @@ struct SiteSetup {
             files: bundle.files.merging(single.brokerPasswords) { named, _ in named })
         try installation.check()
         if let address = bundle.configuration.site?.address { try check(address, for: stored.local ?? local) }
+        try installation.recordFiles()
         try installation.describe()
         try installation.atRestart.run { try write(board, nil) }
         if ServiceCommand.canStart(path) { try setUpAddress(onlyIfAny: true) }

@@ -66,7 +66,8 @@ struct InviteCommand: AsyncParsableCommand {
         try SiteSetup(path: path, name: nil, force: false).convert(board, address: virtualIP)
         if let virtualIP {
             try report.emptyLine()
-            for line in Self.changes(for: virtualIP) { try report.say(line) }
+            try report.say("To outlast this board, these must use \(virtualIP), unless they do already:")
+            try report.list(Self.changes(for: virtualIP))
         } else if needsAddress {
             try report.say("without a virtual IP, the sensors of this board's broker are not read while it is down")
         }
@@ -99,12 +100,11 @@ struct InviteCommand: AsyncParsableCommand {
     /// Whatever uses the board's own address works until that board fails.
     private static func changes(for address: String) -> [String] {
         [
-            "To outlast this board, these must use \(address), unless they do already:",
-            "- Sensors, with a keep-alive of \(SensorSettings.keepAlive) s. "
+            "Sensors, with a keep-alive of \(SensorSettings.keepAlive) s. "
                 + "sudo covey init --sensors prints their settings.",
-            "- Programs such as Node-RED and Home Assistant, also those at 127.0.0.1. Their user is operator, and "
+            "Programs such as Node-RED and Home Assistant, also those at 127.0.0.1. Their user is operator, and "
                 + "sudo covey site password operator prints the password.",
-            "- Phones. They stay signed in at their present address, and sudo covey web prints a link for \(address).",
+            "Phones. They stay signed in at their present address, and sudo covey web prints a link for \(address).",
         ]
     }
 }

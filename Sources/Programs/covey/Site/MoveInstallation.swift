@@ -45,6 +45,8 @@ struct MoveInstallation {
             "/v1/site/apply", body: SiteBundle.request(path: siteName, text: siteText, files: files), advises: false)
     }
 
+    func recordFiles() throws { try StoredSite(local).record(files, from: move.attachments.sources) }
+
     var atRestart: RestartInstallation {
         RestartInstallation(path: path, local: local, siteName: siteName, siteText: siteText, files: files)
     }

@@ -21,6 +21,7 @@ struct SiteMove {
             return false
         }
         try installation.check()
+        try installation.recordFiles()
         if installation.move.replacedBroker == nil {
             try moveWhileRunning(installation, change)
         } else {

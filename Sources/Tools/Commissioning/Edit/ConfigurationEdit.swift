@@ -1,4 +1,5 @@
 import Gateway
+import Rules
 package import Settings
 package import TOMLConfiguration
 
@@ -15,6 +16,8 @@ package struct ConfigurationEdit {
     package let board: String
     /// `nil` if the site file and its files stay as they are.
     package private(set) var site: SiteBundle?
+    /// The paths of the files of ``site``, by their names.
+    package private(set) var sources: [String: String] = [:]
     /// The configuration of ``board``.
     package let local: GatewayConfiguration
     /// ``local`` with the site file.
@@ -39,7 +42,11 @@ package struct ConfigurationEdit {
         }
         let sorting = EntrySorting(
             try stored.texts.splitting(text, path: name), from: stored.texts, path: stored.path,
-            siteFiles: stored.siteFiles)
+            siteFiles: stored.siteFiles, notifiersOfPeers: notifiersOfPeers)
+        try locating(in: sorting.conflicts.text) { () throws(ConfigurationErrors) in
+            let faults: [Diagnostic] = sorting.conflicts.faults
+            if !faults.isEmpty { throw ConfigurationErrors(path: name, errors: faults) }
+        }
         self.stored = stored
         board = sorting.texts.board
         notes = sorting.notes
@@ -49,11 +56,10 @@ package struct ConfigurationEdit {
         (self.local, merged) = (local, local)
         if let edited: String = sorting.texts.site, let version: String = stored.version {
             let marked: String = VersionLine.marking(edited, as: version)
+            let renewed: [String: String] = SiteStore.open(of: local) { $0.renewedFiles(beside: local) }
+            var places: [String: String] = sorting.attachments.sources
+            for known in stored.siteFiles { places[known] = renewed[known] ?? Paths.keptAttachment }
             let (bundle, checked) = try locating(in: marked) { () throws(ConfigurationErrors) in
-                var places: [String: String] = sorting.attachments.sources
-                for kept in stored.siteFiles where !stored.renewedFiles.contains(kept) {
-                    places[kept] = Paths.keptAttachment
-                }
                 let bundle = try SiteBundle(
                     path: stored.path, known: stored.siteFiles, contents: marked, places: places)
                 return (bundle, try Self.merge(bundle, into: local, notifiersOfPeers: notifiersOfPeers))
@@ -61,6 +67,7 @@ package struct ConfigurationEdit {
             merged = checked
             if edited != stored.texts.site || !bundle.files.isEmpty {
                 site = bundle
+                for file in bundle.fileNames { sources[file] = places[file] ?? Paths.absolute(file, in: local.folder) }
                 order = order(for: bundle, hasLeft: sorting.hasLeft, notifiersOfPeers: notifiersOfPeers)
             }
         } else {
@@ -69,12 +76,24 @@ package struct ConfigurationEdit {
         try locating(in: board) { [merged] () throws(ConfigurationErrors) in
             if let faults = ConfigurationErrors(path: stored.path, missing: merged.missingNames) { throw faults }
         }
+        notes += unusedNotifiers.map {
+            "notify \($0) gets no alarm, as each names its notifiers: add it to their `notify`"
+        }
         let known: [String] = stored.merged.map { ($0.notes + $0.siteNotes).map(\.message) } ?? []
         let siteText: String = site.map { String(decoding: $0.text, as: UTF8.self) } ?? ""
         for note in Self.locate(merged.notes, of: board, in: text)
             + Self.locate(merged.siteNotes, of: siteText, in: text)
         where !known.contains(note.message) {
             notes.append("line \(note.line): \(note.message)" + (note.suggestion.map { " (\($0))" } ?? ""))
+        }
+    }
+
+    /// The new notifiers that every alarm without `notify` would use, and that none uses.
+    private var unusedNotifiers: [String] {
+        let alarms: [AlarmRule] = merged.monitoring.alarms
+        let old: [String] = stored.merged?.monitoring.notifiers.map(\.name) ?? []
+        return merged.monitoring.notifiers.defaultNames.filter { name in
+            !alarms.isEmpty && !old.contains(name) && !alarms.contains { ($0.notify + $0.escalation).contains(name) }
         }
     }
 

@@ -25,6 +25,8 @@ struct EntrySorting {
     private(set) var notes: [String] = []
     /// `true` if an entry has left this file for the other.
     private(set) var hasLeft: (board: Bool, site: Bool) = (false, false)
+    /// The entries that fit neither file, with lines of `text`.
+    private(set) var conflicts: (faults: [Diagnostic], text: String) = ([], "")
 
     private let path: String
     private let before: (board: Part, site: Part)
@@ -32,7 +34,10 @@ struct EntrySorting {
     /// - Parameters:
     ///   - path: The path of `covey.toml`. Both parts name files relative to it.
     ///   - siteFiles: The names of the files that the site has.
-    init(_ edited: ConfigurationTexts, from stored: ConfigurationTexts, path: String, siteFiles: [String]) {
+    init(
+        _ edited: ConfigurationTexts, from stored: ConfigurationTexts, path: String, siteFiles: [String],
+        notifiersOfPeers: [String]
+    ) {
         self.path = path
         texts = edited
         attachments = Attachments(folder: nil, takenNames: siteFiles)
@@ -40,7 +45,7 @@ struct EntrySorting {
         guard edited.site != nil else { return }
         change { sorting, board, site in sorting.keepBrokers(&board, &site) }
         change { sorting, board, site in sorting.place(&board, &site, siteFiles: siteFiles) }
-        change { sorting, board, site in sorting.completeNotifiers(&board, &site) }
+        change { sorting, board, site in sorting.completeNotifiers(&board, &site, ofPeers: notifiersOfPeers) }
         change { sorting, board, site in
             sorting.nameFiles(in: &site)
             sorting.hasLeft = (
@@ -96,6 +101,7 @@ struct EntrySorting {
             hasSiteBroker: site.entries.site?.address != nil,
             obstacles: Dictionary(uniqueKeysWithValues: staying.map { ($0, "this board has had it") })
         ).reasons
+        findConflicts(in: site, among: settled, reasons: reasons)
         let toSite = board.tables.filter { entry, _ in
             !known.contains(entry.name) && reasons[entry.name] == nil && site.admits(entry.name.section)
         }
@@ -132,6 +138,24 @@ struct EntrySorting {
         site.text.insert(forSite, before: nil)
     }
 
+    /// The entries of one device cannot be in both files.
+    private mutating func findConflicts(in site: Part, among settled: Set<ElementName>, reasons: [ElementName: String])
+    {
+        let old: [ElementName: [FileEntry]] = Dictionary(grouping: before.site.entries.all, by: \.name)
+        let new: [ElementName: [FileEntry]] = Dictionary(grouping: site.entries.all, by: \.name)
+        conflicts.text = site.text.text
+        conflicts.faults = site.entries.all.compactMap { entry in
+            let earlier: [FileEntry] = old[entry.name] ?? []
+            guard settled.contains(entry.name), new[entry.name]?.count ?? 0 > earlier.count,
+                let need: ElementName = entry.needs.first(where: { reasons[$0] != nil }),
+                !earlier.contains(where: { $0.needs.contains(need) })
+            else { return nil }
+            return Diagnostic(
+                line: entry.line, column: 1, message: "all boards have \(entry.name), but only this one has \(need)",
+                suggestion: "give the new entry another id")
+        }
+    }
+
     private static func copy(_ entry: FileEntry, at position: Int, of part: Part) -> ConfigurationText.Table {
         var table: ConfigurationText.Table = part.text.copy(at: position)
         if let broker: String = entry.broker { table.set("broker", to: TOMLText.quoted(broker)) }
@@ -139,22 +163,29 @@ struct EntrySorting {
     }
 
     /// An alarm without `notify` uses the other file's notifiers only while its own file has none. The one text hides
-    /// that, so no alarm loses a notifier to a new one, and a new alarm of this board also reaches those of the site.
-    private mutating func completeNotifiers(_ board: inout Part, _ site: inout Part) {
-        func complete(_ part: inout Part, with others: [String], where isNeeded: (FileEntry) -> Bool) {
-            for (entry, position) in part.tables where !others.isEmpty && isNeeded(entry) {
+    /// that, so a new alarm and a new notifier are connected as they would be on a single board.
+    private mutating func completeNotifiers(_ board: inout Part, _ site: inout Part, ofPeers: [String]) {
+        let known: Set<ElementName> = before.board.entries.names.union(before.site.entries.names)
+        func complete(_ part: inout Part, from old: Part, beside others: [String]) {
+            let hadOthers: Bool = old.entries.defaultNotifiers.isEmpty
+            for (entry, position) in part.tables {
                 guard let own: [String] = entry.defaultNotifiers, !own.isEmpty else { continue }
-                let all: [String] = own + others.filter { !own.contains($0) }
-                part.text.tables[position].set("notify", to: TOMLText.array(all.map(TOMLText.quoted)))
-                notes.append("\(entry.name) now names its notifiers: " + all.joined(separator: ", "))
+                let added: [String] = others.filter {
+                    !own.contains($0)
+                        && (hadOthers || !known.contains(entry.name) || !known.contains(ElementName("notify", $0)))
+                }
+                guard !added.isEmpty else { continue }
+                part.text.tables[position].set("notify", to: TOMLText.array((own + added).map(TOMLText.quoted)))
+                notes.append("\(entry.name) now names its notifiers: " + (own + added).joined(separator: ", "))
             }
         }
-        let (old, oldNames) = (before, before.board.entries.names)
-        complete(&board, with: site.entries.defaultNotifiers) {
-            old.board.entries.defaultNotifiers.isEmpty || !oldNames.contains($0.name)
-        }
-        complete(&site, with: board.entries.defaultNotifiers.filter(old.board.entries.defaultNotifiers.contains)) { _ in
-            old.site.entries.defaultNotifiers.isEmpty
+        complete(&board, from: before.board, beside: site.entries.defaultNotifiers)
+        complete(&site, from: before.site, beside: board.entries.defaultNotifiers)
+        // Only their own boards know which of them are fallbacks.
+        if before.site.entries.defaultNotifiers.isEmpty, !site.entries.defaultNotifiers.isEmpty, !ofPeers.isEmpty {
+            notes.append(
+                "the notifiers of other boards now get only the shared alarms that name them in `notify`: "
+                    + ofPeers.joined(separator: ", "))
         }
     }
 

@@ -18,27 +18,16 @@ package struct StoredConfiguration {
     package private(set) var version: String?
     /// The names of the files that travel with the site file.
     package private(set) var siteFiles: [String] = []
-    /// Those that have new contents beside `covey.toml`.
-    package private(set) var renewedFiles: [String] = []
 
     package init(path: String) throws {
         self.path = path
         local = try? GatewayConfiguration.load(path: path, files: .none).get()
         merged = local.map { StoredSite($0).configuration }
         var site: String?
-        if let local,
-            let (newest, renewed) = SiteStore.open(
-                of: local,
-                { store in
-                    store.headers.first.flatMap { store.version($0.key) }.map {
-                        ($0, store.renewedFiles(beside: local))
-                    }
-                })
-        {
+        if let local, let newest = SiteStore.open(of: local, { $0.headers.first.map(\.key).flatMap($0.version) }) {
             site = VersionLine.removing(from: try SavedText.decode(newest.text, of: "the site file"))
             version = newest.header.key.description
             siteFiles = newest.namedFiles.keys.sorted()
-            renewedFiles = renewed
         }
         texts = ConfigurationTexts(board: File.exists(path) ? try Self.text(at: path) : "", site: site)
     }

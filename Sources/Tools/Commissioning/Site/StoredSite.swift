@@ -42,6 +42,14 @@ package struct StoredSite {
         SiteFileChange(from: configuration, to: new).interruption
     }
 
+    /// Remembers from which paths the site has got these files. Both are by their names in the site file.
+    package func record(_ files: [String: [UInt8]], from paths: [String: String]) throws {
+        var shared = SharedFiles(beside: local)
+        let before: String = shared.text
+        for (name, path) in paths { if let contents = files[name] { shared.record(contents, from: path, as: name) } }
+        if shared.text != before { try SetupFile(path: shared.path).write(secret: shared.text) }
+    }
+
     package var hasVersions: Bool { !SiteStore.open(of: local, \.headers).isEmpty }
 
     /// Throws unless the gateway would accept the site file, and returns its configuration with that. Writes nothing.

@@ -23,7 +23,7 @@ final class SiteFiles: Sendable {
         var local: GatewayConfiguration
         var applied: SiteVersion.Key?
         var fault: String?
-        var renewedFiles: [String] = []
+        var renewedFiles: [String: String] = [:]
         /// A newer version that could not be written.
         var unstored: (key: SiteVersion.Key, error: String)?
         var findLosses: LossFinder = { _ in [] }
@@ -110,10 +110,8 @@ final class SiteFiles: Sendable {
         let withdrawal = trial.withdrawal.map {
             Condition(.siteFileWithdrawn, "\($0.key)", "site file \($0.key) is rolled back: \($0.reason)")
         }
-        let unshared: [Condition] = state.withLock { state in
-            state.renewedFiles.map {
-                Condition(.fileUnshared, $0, "the site still uses an earlier copy of \(state.local.folder)/\($0)")
-            }
+        let unshared: [Condition] = state.withLock(\.renewedFiles).sorted(by: <).map { name, path in
+            Condition(.fileUnshared, name, "the site still uses an earlier copy of \(path)")
         }
         return [refusal, withdrawal].compactMap(\.self) + unshared
             + machine.setAside.map { lost in

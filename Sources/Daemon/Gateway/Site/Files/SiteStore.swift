@@ -4,7 +4,6 @@ package import Posix
 package import SavedFiles
 package import Settings
 package import SiteVersions
-import SwiftOverlayShims
 import TLS
 package import TOMLConfiguration
 
@@ -26,7 +25,7 @@ package struct SiteStore: Sendable {
         /// The newer versions that cannot be used, the newest first.
         package var refused: [(key: SiteVersion.Key, faults: ConfigurationErrors)] = []
         /// See ``SiteStore/renewedFiles(beside:)``.
-        package var renewedFiles: [String] = []
+        package var renewedFiles: [String: String] = [:]
 
         /// The faults that the gateway tolerates in the version that it uses.
         package var toleratedFaults: ConfigurationErrors? {
@@ -117,20 +116,9 @@ package struct SiteStore: Sendable {
 
     static func isVersion(_ name: String) -> Bool { name.hasPrefix(versionFolder) }
 
-    /// The names of the newest version's files that have got other contents in the folder of `covey.toml` since the
-    /// site has had its copy. An older file there is a leftover, and one that `covey.toml` names is the board's own.
-    package func renewedFiles(beside local: GatewayConfiguration) -> [String] {
-        let versions: [SiteVersion] = versions
-        let own: [String?] = local.namedFiles.map(\.path) + [local.file?.path]
-        return (versions.first?.namedFiles ?? [:]).filter { name, contents in
-            let path: String = Paths.absolute(name, in: local.folder)
-            var status = stat()
-            guard !own.contains(path), stat(path, &status) == 0,
-                let first: SiteVersion = versions.prefix(while: { $0.files[name] == contents }).last
-            else { return false }
-            let written = UnixTime(Int64(status.st_mtim.tv_sec) &* 1000 &+ Int64(status.st_mtim.tv_nsec) / 1_000_000)
-            return written > first.header.time && (try? File.read(path, limit: Self.fileLimit)) != contents
-        }.keys.sorted()
+    /// See ``SharedFiles/renewed(in:)``.
+    package func renewedFiles(beside local: GatewayConfiguration) -> [String: String] {
+        SharedFiles(beside: local).renewed(in: versions)
     }
 
     /// Removes a version, and the secrets that no other has.
