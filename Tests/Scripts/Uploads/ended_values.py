@@ -1,4 +1,4 @@
-"""With the guide's upload, Home Assistant's entity is unavailable while its value has ended. Without the key, nothing changes."""
+"""With the guide's upload, Home Assistant's entity is unavailable while its value has ended. A key turns that off."""
 
 import json
 
@@ -42,6 +42,6 @@ broker.client.publish("shed/status", "offline", qos=1)
 expect(air=False, soil=False, status=True)
 
 gateway.stop()
-gateway = Gateway("north", broker.toml + node + upload.replace("show_unavailable = true", ""))
+gateway = Gateway("north", broker.toml + node + upload + "show_unavailable = false\n")
 until("the entity has only the topics of its gateway and its device", lambda: availability("air") == ["online", "online"])
 print("passed")

@@ -12,8 +12,8 @@ package import Uploads
 /// past, so a batch only says which series have changed, and an old one never replaces a newer value. The exception are
 /// *events*: booleans and strings that were read during this connection. Each of them is published, in order.
 ///
-/// An entity is available while the gateway that has announced it is online, and its device is not silent. With
-/// `show_unavailable`, its own value must not have ended either.
+/// An entity is available while the gateway that has announced it is online, and its device is not silent. Its own
+/// value must not have ended either, unless `show_unavailable` is off.
 package actor HomeAssistantSink: SessionSink {
     /// Why a value is published.
     private enum Occasion {

@@ -27,9 +27,9 @@ struct HomeAssistantUpload: SinkConnector {
             )
             ?? HomeAssistantClasses()
         let showsUnavailable: Bool? = table.optional(
-            "show_unavailable", .flag, unset: "`false`", inSite: true,
+            "show_unavailable", .flag, unset: "`true`", inSite: true,
             "Shows an entity as unavailable while its value has ended, as after a last will or a probe's failure.")
-        showsEnds = showsUnavailable ?? false
+        showsEnds = showsUnavailable ?? true
         guard let broker else { return nil }
         self.broker = broker
     }
