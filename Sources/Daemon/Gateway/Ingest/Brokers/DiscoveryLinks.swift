@@ -128,8 +128,9 @@ final class DiscoveryLinks: Sendable {
             guard message.topic.hasSuffix("/Serial") else { return self.receive(message, plan) }
             let levels = TopicFilter.split(message.topic).dropLast(3)
             let topic = (levels.dropLast(2) + ["R", levels.last ?? "", "keepalive"]).joined(separator: "/")
-            guard portals.topics.withLock({ $0.count < Self.victronLimit && $0.insert(topic).inserted }) else { return }
-            // An empty request is answered with all values.
+            guard portals.admit(topic, isRetained: message.isRetained, now: clock.uptime) else { return }
+            // An empty request is answered with all values. The serial number comes after each reconnection of this
+            // link or of the device, and changes may have been lost before it.
             self.send(Message(topic: topic, payload: []), to: name)
         } notReadyReason: { _ in
         }
@@ -147,7 +148,7 @@ final class DiscoveryLinks: Sendable {
                 let onlyChanges = Array(#"{"keepalive-options":["suppress-republish"]}"#.utf8)
                 while !plan.victronSerials.isEmpty {
                     try await clock.sleep(for: Self.victronInterval)
-                    for topic in portals.topics.withLock(\.self) { link.sendOnce(topic: topic, payload: onlyChanges) }
+                    for topic in portals.askedAt.withLock(\.keys) { link.sendOnce(topic: topic, payload: onlyChanges) }
                 }
             }
             defer { group.cancelAll() }
@@ -156,7 +157,21 @@ final class DiscoveryLinks: Sendable {
     }
 
     private final class Portals: Sendable {
-        let topics = Mutex<Set<String>>([])
+        /// Each answer includes the serial number, also one to another program that asks every few seconds.
+        private static let pause: Duration = .seconds(300)
+
+        /// When each was last asked for all values, by its topic for requests.
+        let askedAt: Mutex<[String: Duration]> = Mutex([:])
+
+        /// - Parameter isRetained: `true` if this link has just connected.
+        func admit(_ topic: String, isRetained: Bool, now: Duration) -> Bool {
+            askedAt.withLock { askedAt in
+                let isDue: Bool? = askedAt[topic].map { isRetained || now - $0 >= Self.pause }
+                guard isDue ?? (askedAt.count < DiscoveryLinks.victronLimit) else { return false }
+                askedAt[topic] = now
+                return true
+            }
+        }
     }
 
     /// Announcements that cannot be read completely, sorted by topic.
