@@ -249,6 +249,9 @@ package struct Plant: Sendable {
         if case .reset(let relay) = order { tripped.remove(relay) }
     }
 
+    /// The sensor sends in the next step, if it can.
+    mutating func ask(_ sensor: Sensor) { lastSent[sensor.name] = nil }
+
     mutating func switchRelay(_ relay: PlantDevice, isOn: Bool) {
         if hasPower(relay) { switches[relay]?.set(isOn: isOn, now: now) }
     }

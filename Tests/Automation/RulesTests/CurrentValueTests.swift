@@ -46,6 +46,7 @@ import Testing
         site.step(.inputs([.ended(ValueEnd(of: DeviceID("air"), metric: metric, at: site.timestamp))]))
         site.run(1)
         site.step(.inputs([.heard(DeviceID("air"), site.timestamp) { _, _ in true }]))
+        site.run(14)
         #expect(site.isOn == (metric == "humidity"))
         site.run(1, at: 10)
         #expect(site.isOn)
@@ -153,6 +154,7 @@ import Testing
         site.run(1)
         site.step(.inputs([.unreachable(DeviceID("air"), site.timestamp)]))
         site.store(site.reading(10, age: .milliseconds(500)))
+        site.run(15)
         #expect(!site.isOn && site.conditions == ["control-unable"])
         site.run(1, at: 10)
         #expect(site.isOn)
@@ -210,12 +212,17 @@ import Testing
         #expect(site.machine.activeAlarms.count == 1)
     }
 
-    @Test func `a queued reading with its true time starts no relay either`() {
+    @Test(arguments: [([25.0, 10], 5, true), ([10, 25], 5, false), ([10], 100, false)])
+    func `the last reading of a queue counts by its true age`(values: [Double], age: Int, starts: Bool) {
         var site = LoneRules(controls: [LoneRules.thermostat])
-        let dated = site.reading(10)
-        site.store(Reading(series: dated.series, timestamp: dated.timestamp, value: dated.value, wasQueued: true))
+        site.run(200)
+        for value in values {
+            let dated = site.reading(value, age: .seconds(age))
+            site.store(Reading(series: dated.series, timestamp: dated.timestamp, value: dated.value, wasQueued: true))
+            site.run(1)
+        }
         site.run(5)
-        #expect(site.sent == [false])
+        #expect(site.sent == (starts ? [false, true] : [false]))
     }
 
     @Test func `a reading from a broker's queue starts no relay`() {

@@ -19,7 +19,7 @@ import Testing
         rules.copy(rules.reading(0.1, of: "b"))
         rules.run(9)
         #expect(rules.derived == [0.4, 0.2])
-        rules.run(580)
+        rules.run(700)
         let count = rules.derived.count
         rules.run(20)
         #expect(rules.derived.count == count)
@@ -63,9 +63,9 @@ import Testing
             alarms: [rule], derived: [DerivedSeries(name: "m", function: .max, inputs: ["a/t", "b/t"])])
         rules.run(10, ["a": 12, "b": 3])
         rules.store(rules.stored[0], rules.reading(0, of: "a", quality: .bad))
-        rules.run(10, ["b": 3])
+        rules.run(20, ["b": 3])
         rules.store(rules.stored[rules.stored.count - 1])
-        #expect(rules.log.last == "20 cleared warm: derived/m is 3 °C, and lacks an input")
+        #expect(rules.log.last == "30 cleared warm: derived/m is 3 °C, and lacks an input")
     }
 
     @Test(arguments: [DerivedSeries.Function.mean, .sum])
@@ -84,8 +84,8 @@ import Testing
         rules.store(rules.reading(10, of: "a"), rules.reading(68, of: "b", unit: "°F"))
         rules.run(10)
         rules.store(rules.reading(0, of: "a", quality: .bad))
-        rules.run(10)
-        #expect(rules.derived == [15, 20] && rules.stored.last?.series.unit == "°C")
+        rules.run(20)
+        #expect(rules.derived == [15, 15, 20] && rules.stored.last?.series.unit == "°C")
     }
 
     @Test(arguments: [DerivedSeries.Function.mean, .sum])
@@ -97,7 +97,7 @@ import Testing
         rules.run(10, at: 10)
         rules.store(rules.stored.filter { $0.series.device == .derived }[0], rules.reading(0, quality: .bad))
         rules.run(20)
-        #expect(rules.switchings == ["10 heater on", "11 heater off"])
+        #expect(rules.switchings == ["10 heater on", "25 heater off"])
     }
 
     @Test func `a gateway without peers adds no energy for the time in which it is frozen`() {
@@ -122,7 +122,7 @@ import Testing
             rules.store(rules.reading(watts, unit: "W"))
             rules.run(seconds)
         }
-        #expect(rules.derived.last == 8.1 && rules.stored.last?.series.unit == "kWh")
+        #expect(rules.derived.last == 8.3 && rules.stored.last?.series.unit == "kWh")
     }
 
     @Test func `a gateway that has left its site continues the total of its ring`() {

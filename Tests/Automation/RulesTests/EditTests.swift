@@ -192,11 +192,13 @@ import Testing
         #expect(rules.switchings == ["1 heater on", "11 heater off", "71 heater on"])
     }
 
-    @Test func `a stored value of unknown age keeps no relay on`() throws {
+    @Test func `a stored value of unknown age keeps a relay on only for the wait`() throws {
         var rules = try heating()
         rules.isClockTrusted = false
         rules.cutPower(for: 5)
-        #expect(rules.switchings == ["1 heater on", "15 heater off"])
+        rules.answer("heater", isOn: true)
+        rules.run(20)
+        #expect(rules.switchings == ["1 heater on", "30 heater off"])
     }
 
     @Test func `a dry reading from the broker's queue outranks the stored one`() throws {

@@ -306,7 +306,7 @@ import Testing
         #expect(texts(&site, for: 100, ["shed": 9]) == ["fault ended: 2 devices were out of reach (barn and shed)"])
     }
 
-    @Test(arguments: [(false, 100), (true, 700)])
+    @Test(arguments: [(false, 100), (true, 820)])
     func `an end waits long only for a sensor that is online, and has the time of the repair`(isOnline: Bool, wait: Int)
     {
         var site = site(alarms: [Self.frost()])
@@ -341,7 +341,7 @@ import Testing
         breakProbe(.offline, &site)
         site.run(20, [:])
         site.step(.inputs([.online(DeviceID("air"), site.timestamp)]))
-        #expect(texts(&site, for: 600).isEmpty)
+        #expect(texts(&site, for: 720).isEmpty)
         #expect(texts(&site, for: 100).count == 1)
     }
 
@@ -388,7 +388,7 @@ import Testing
         send(after: Array(repeating: 60, count: 8), to: &site)
         site.run(2000, conditions: [Condition(kind, "z", "it is gone")])
         #expect(site.messages().map { $0["series"] } == ["\(kind.code) z"])
-        #expect(texts(&site, for: 500).count == 1)
+        #expect(texts(&site, for: 620).count == 1)
         #expect(texts(&site, for: 200).map { $0.hasPrefix("FAULT: sensor air/t is silent") } == [true])
     }
 

@@ -97,13 +97,14 @@ import Testing
         for _ in 0..<3 {
             interrupt(&rules) { $0.step(.inputs([.ended(ValueEnd(of: DeviceID("air"), at: $0.timestamp))])) }
         }
+        rules.run(15)
         #expect(rules.switchings == ["1 heater on"])
         rules.step(.inputs([.ended(ValueEnd(of: DeviceID("air"), at: rules.timestamp))]))
         rules.run(1)
         #expect(!rules.isOn, "the sensor has left alone")
     }
 
-    @Test(arguments: [true, false]) func `a run outlasts an outage whose will a peer has got`(isOutage: Bool) {
+    @Test func `a run outlasts an outage whose will a peer has got`() {
         var rules = heating()
         let reading = rules.reading(10)
         let last = Observation(source: SiteSeries(reading.series), value: reading.value, time: rules.now)
@@ -111,13 +112,10 @@ import Testing
         interrupt(&rules) { rules in
             var end = last.asEnd
             end.time = rules.now
-            let messages: [(RuleMessage.Kind, Observation)] =
-                (isOutage ? [(.keptValues, last)] : []) + [(.readings, end)]
-            for (kind, value) in messages {
-                let bytes = RuleMessage.header(kind, run: 7, now: rules.now) + RuleMessage.body(of: [value])
-                rules.step(.message(bytes, from: "south"))
-            }
+            let bytes = RuleMessage.header(.readings, run: 7, now: rules.now) + RuleMessage.body(of: [end])
+            rules.step(.message(bytes, from: "south"))
         }
-        #expect(rules.isOn == isOutage)
+        rules.run(20)
+        #expect(rules.isOn)
     }
 }

@@ -24,6 +24,8 @@ struct LoneRules {
     var levels: [String: Bool] = [:]
     /// How often the relay was asked for its state.
     private(set) var questions = 0
+    /// The seconds at which a sensor was asked for its value.
+    private(set) var sensorQuestions: [Int64] = []
     private(set) var saves = 0
     private(set) var refusals: [String] = []
     /// The changes of alarms, each after its second.
@@ -197,6 +199,7 @@ struct LoneRules {
                     request.add(reading.value, quality: reading.quality, at: reading.timestamp.wall)
                 }
                 step(.history(request))
+            case .askSensor: sensorQuestions.append(now.components.seconds)
             case .renewTimer: renewals.append(now.components.seconds)
             case .store(let readings, _): stored += readings
             case .save(let bytes, let revision) where diskAnswers:

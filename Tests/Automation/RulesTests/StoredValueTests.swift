@@ -357,7 +357,7 @@ import Testing
             rules.run(120)
         }
         rules.cutPower(for: 5000)
-        rules.run(600, [:])
+        rules.run(720, [:])
         #expect(rules.messages().isEmpty)
         rules.run(100, [:])
         #expect(rules.messages().map { $0["series"] } == (isPeriodic ? ["alarm-unable a"] : []))

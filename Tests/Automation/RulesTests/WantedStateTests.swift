@@ -89,6 +89,7 @@ import Testing
         site.run(5, at: 25)
         #expect(!site.isOn)
         site.store(site.reading(25, quality: .bad))
+        site.run(15)
         #expect(site.isOn && site.conditions == ["control-unable"])
         site.run(5, at: 25)
         site.run(55)

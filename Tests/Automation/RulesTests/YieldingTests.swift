@@ -22,7 +22,7 @@ import Testing
         var site = LoneRules(alarms: [LoneRules.frost], controls: [Self.blind])
         site.run(5, at: 0)
         #expect(site.isOn && !site.conditions.contains("relay-conflict"))
-        site.run(601)
+        site.run(721)
         #expect(!site.isOn && site.conditions.contains("relay-conflict"))
     }
 

@@ -37,6 +37,16 @@ extension AlarmMachine {
         updateAlarms(of: source, step) { alarm, rule in alarm.evidence.loseValue(at: time, by: rule) }
     }
 
+    /// Returns the message of an active alarm with its present value; `nil` if it has none.
+    func presentMessage(about key: AlarmKey, _ step: Step) -> NotificationMessage? {
+        guard let group: AlarmGroup = groups.first(where: { $0.duty == key.duty }),
+            let alarm: Alarm = group.place(of: key.subject).map({ group.alarms[$0] }), alarm.evidence.isLive,
+            alarm.evidence.isViolated(group.rule), !alarm.evidence.hasValueEnded
+        else { return nil }
+        return alarm.change(to: .beyondLimit, group.rule, group.conditions, lacksInput: false, step)
+            .message(now: step.now, wall: step.wall)
+    }
+
     // MARK: Stored values
 
     /// Gives the alarms a reading that is too old to be current, or that waits for the end of its burst.

@@ -65,7 +65,7 @@ package struct AlarmRule: Hashable, Sendable {
     package var escalation: [String] = []
     package var escalationDelay = Duration.seconds(900)
     /// An older reading is history.
-    package var maximumAge = Duration.seconds(600)
+    package var maximumAge = RuleTiming.usualMaximumAge
     /// `true` if a relay that ``command`` has switched is kept in that state.
     package var maintains = false
     /// Device, verb and argument; empty for none.

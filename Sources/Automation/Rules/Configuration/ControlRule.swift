@@ -28,7 +28,7 @@ package struct ControlRule: Hashable, Sendable {
     package var limits: Limits?
     package var schedule: Schedule?
     /// An older reading counts as silence.
-    package var maximumAge = Duration.seconds(600)
+    package var maximumAge = RuleTiming.usualMaximumAge
     package var longestRun: Duration?
     /// The pause after the longest run.
     package var rest = Duration.zero

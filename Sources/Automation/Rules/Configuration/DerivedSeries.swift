@@ -19,7 +19,7 @@ package struct DerivedSeries: Hashable, Sendable {
     package var inputs: [String]
     package var interval = Duration.seconds(10)
     /// An input that is older counts as unknown.
-    package var maximumAge = Duration.seconds(600)
+    package var maximumAge = RuleTiming.usualMaximumAge
 
     package init(name: String, function: Function, inputs: [String]) {
         self.name = name

@@ -14,7 +14,7 @@ package struct Protections: Hashable, Sendable {
     /// The pause after a failed proof or a trip; `nil` waits for a person.
     package var retryDelay: Duration? = .seconds(1200)
     /// An older value in a condition is unknown.
-    package var maximumAge = Duration.seconds(600)
+    package var maximumAge = RuleTiming.usualMaximumAge
     /// The device switches off by itself this long after the last `on`.
     package var deadManTimer: Duration?
 

@@ -18,6 +18,8 @@ struct DerivationMachine: Sendable {
         /// The energy in kWh since the last total that this gateway has stored or received.
         var pending = 0.0
         var falls = InputFalls()
+        /// `true` from the end of its value until its inputs are back.
+        var hasEnded: Bool = false
 
         /// `true` for a reading of its own result.
         func hasResult(_ series: Series) -> Bool { series.device == .derived && series.metric == rule.name }
@@ -144,7 +146,14 @@ struct DerivationMachine: Sendable {
             let rule = derivations[index].rule
             let inputs = awaitsInputs(index, values, step) ? nil : inputs(of: rule, at: step.now, values)
             let isOwner = owns(index, values, step)
-            if isOwner, inputs == nil, rule.function != .energy { ended.append(rule) }
+            let hasEnded: Bool = isOwner && inputs == nil && rule.function != .energy
+            if hasEnded { ended.append(rule) }
+            // A relay may wait for the result.
+            if exchange(&derivations[index].hasEnded, with: hasEnded), inputs != nil,
+                values["\(DeviceID.derived)/\(rule.name)"].contains(where: { $0.lastUsable != nil })
+            {
+                derivations[index].due = step.now
+            }
             guard derivations[index].due <= step.now else { continue }
             derivations[index].due = max(derivations[index].due + rule.interval, step.now)
             integrate(index, until: step.now, values)
@@ -291,9 +300,16 @@ struct DerivationMachine: Sendable {
     private func sources(of input: String, for rule: DerivedSeries, at time: Duration, _ values: CurrentValues)
         -> [Observation]
     {
-        values[input].compactMap { rule.function.toleratesGaps ? $0.current : $0.newest }.filter {
-            time - $0.time <= rule.maximumAge
-        }
+        values[input].compactMap { entry in
+            // A total counts only what was measured.
+            if rule.function != .energy, entry.newest?.isUsable == false {
+                switch values.state(of: entry, maximumAge: rule.maximumAge, now: time) {
+                case .current(let last), .checking(let last?): if last.origin != .ring { return last }
+                default: break
+                }
+            }
+            return rule.function.toleratesGaps ? entry.current : entry.newest
+        }.filter { time - $0.time <= rule.maximumAge }
     }
 
     private func firstInput(of index: Int, _ values: CurrentValues) -> Observation? {

@@ -57,6 +57,8 @@ extension RuleEngine {
         case renewTimer(String)
         /// Make the relay report its state.
         case askRelay(String)
+        /// Make the sensor send its value, if it can be asked.
+        case askSensor(Series)
         case audit(RelayAudit)
         /// Pass it to the ``DutyMachine``.
         case duties(DutyMachine.Event)

@@ -22,7 +22,6 @@ extension RuleEngine {
                     history.append(observation)
                 }
                 guard reading.quality == .bad else { break }
-                if values[source]?.kept != nil { keep([observation], &step) }
                 observeAndForward(Swift.exchange(&observations, with: []), &step)
                 reject(ValueEnd(of: reading.series.device, metric: reading.series.metric, at: reading.arrival), &step)
             case .unchanged(let reading, let actual):
@@ -57,7 +56,7 @@ extension RuleEngine {
                 observeRetained(reading, &step)
             case .ended(let end):
                 observeAndForward(Swift.exchange(&observations, with: []), &step)
-                endValues(by: end, mayBeOutage: end.metric == nil, &step)
+                endValues(by: end, &step)
                 if end.metric != nil { reject(end, mayBeUnsupported: true, &step) }
             case .rejected(let device, let metric, let timestamp):
                 observeAndForward(Swift.exchange(&observations, with: []), &step)
@@ -70,7 +69,7 @@ extension RuleEngine {
             case .unreachable(let device, let timestamp):
                 relays.receive(.presenceChanged, of: device.rawValue, &step)
                 observeAndForward(Swift.exchange(&observations, with: []), &step)
-                endValues(by: ValueEnd(of: device, at: timestamp), mayBeOutage: true, &step)
+                endValues(by: ValueEnd(of: device, at: timestamp), &step)
             case .online(let device, let timestamp):
                 let returns: [Observation] = entries(of: device, step).filter { $0.health.loss != nil }
                     .compactMap(\.newest).map {
@@ -149,8 +148,7 @@ extension RuleEngine {
         return patterns.map { String($0.dropFirst(prefix.count)) }.filter { !$0.contains("/") }
     }
 
-    /// - Parameter mayBeOutage: `true` if only a connection is lost, and not the sensor.
-    private mutating func endValues(by end: ValueEnd, mayBeOutage: Bool, _ step: inout Step) {
+    private mutating func endValues(by end: ValueEnd, _ step: inout Step) {
         let concerned = entries(of: end.device, step).filter {
             $0.newest.map { end.concerns($0.series.metric) } ?? false
         }
@@ -159,36 +157,24 @@ extension RuleEngine {
         let ends = changed.compactMap(\.newest).map {
             Observation(source: $0.source, value: $0.value, time: end.timestamp.sinceBoot, kind: .ended)
         }
-        if mayBeOutage {
-            keep(concerned.compactMap(\.current).filter { $0.kind != .ended }, &step)
-        } else {
-            keep(concerned.compactMap(\.kept).map(\.asEnd), &step)
-        }
         observeAndForward(ends, &step)
     }
 
-    /// Sets the values with which running relays bridge an outage. Peers get them before the ends of these values, as
-    /// another gateway may switch the relay.
-    ///
-    /// - Parameter kept: An ended one says that its series has no such value.
-    private mutating func keep(_ kept: [Observation], _ step: inout Step) {
-        setKeptValues(kept)
-        sendToPeers(.keptValues, kept, &step)
-    }
-
-    /// Ends the value of a derived series that lacks inputs. It bridges a restart, an outage or an edit for as long as
-    /// its inputs would.
+    /// Ends the value of a derived series that lacks inputs. It bridges a restart or an edit for as long as its inputs
+    /// would.
     mutating func endResult(of rule: DerivedSeries, _ step: inout Step) {
         let oldest = step.now - rule.maximumAge
+        let inherited: [String] = rule.inputs.filter { values.inheritedValue(of: $0, since: oldest) != nil }
         let usable = rule.inputs.count { input in
-            values.keptValue(of: input, foundOnAt: step.now, since: oldest)?.asNumber != nil
-                || values[input].compactMap(\.current).contains { $0.number != nil && $0.time >= oldest }
+            switch values.state(of: values[input].first, maximumAge: rule.maximumAge, now: step.now) {
+            case .current, .checking, .uncertain: true
+            case .none, .failed, .old: inherited.contains(input)
+            }
         }
         let mayResume = usable >= (rule.function.toleratesGaps ? 1 : rule.inputs.count)
         let isFromRing = values["\(DeviceID.derived)/\(rule.name)"].allSatisfy { $0.current == nil }
-        let hasNewInput = rule.inputs.contains { values.inheritedValue(of: $0, since: oldest) != nil }
-        if mayResume, isFromRing || hasNewInput { return }
-        endValues(by: ValueEnd(of: .derived, metric: rule.name, at: step.timestamp), mayBeOutage: mayResume, &step)
+        if mayResume, isFromRing || !inherited.isEmpty { return }
+        endValues(by: ValueEnd(of: .derived, metric: rule.name, at: step.timestamp), &step)
     }
 
     /// Records that the network works, if the reading has come over it from a device of the site. A text or `false`

@@ -71,7 +71,7 @@ extension RuleEngine {
     }
 
     mutating func setKeptValues(_ kept: [Observation]) {
-        for value in kept { values.keep(value.kind == .ended ? nil : value, of: value.source) }
+        for value in kept { values.keep(value) }
         if !kept.isEmpty { hasNewValues = true }
     }
 }

@@ -72,7 +72,9 @@ extension RuleEngine {
         let state = content.encoded
         let dated = due.contains(where: \.needsValues) ? values.all.flatMap(\.forPeers) : []
         let sleeps = dated.compactMap(values.guessedSleep)
-        let kept: [Observation] = dated.filter { $0.kind == .ended }.map { values[$0.source]?.kept ?? $0 }
+        let kept: [Observation] = dated.filter { $0.kind == .ended }.map {
+            values[$0.source].flatMap { $0.health.loss?.rejectedAt == nil ? $0.lastUsable : nil } ?? $0
+        }
         let table =
             messages(.guessedSleeps, of: sleeps, now: now)
             + messages(.currentValues, of: dated, now: now)

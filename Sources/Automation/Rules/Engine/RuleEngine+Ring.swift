@@ -16,9 +16,10 @@ extension RuleEngine {
         values.keepSeries { $0.series.metric == RelaySeries.metric || interests.match($0.series, rules).isWanted }
     }
 
-    /// Adopts the ring's last readings as inputs and totals, and lets the alarms continue from them. They start no
-    /// relay.
+    /// Adopts the ring's last readings as inputs and totals, and lets the alarms continue from them. Those from
+    /// before the start start no relay, as it is not stored whether their sensors have failed since.
     mutating func recall(_ recalled: [Observation], from ring: RingSnapshot, _ step: Step) {
+        let ended: Set<SiteSeries> = Set(ring.latest.filter(\.hasEnded).map(\.source))
         for observation in recalled.sorted(by: { $0.time > $1.time }) {
             derivation.recall(observation, values, step)
             let match = interests.match(observation.series, step.rules)
@@ -28,7 +29,9 @@ extension RuleEngine {
             derivation.inputWillChange(at: step.now, for: match.duties, values)
             values.observe(observation, named: match.name)
             values.noteUnheard(observation.source, at: step.now)
-            if observation.hasKnownAge { values.keep(observation, of: observation.source) }
+            guard observation.hasKnownAge, !ended.contains(observation.source) else { continue }
+            values.keep(observation)
+            if observation.time > startedAt ?? step.now { values.observe(observation.dated, named: match.name) }
         }
         guard !step.rules.alarms.isEmpty else { return }
         let stored: [Observation] = observer.newestValues(in: ring, gateway: name, at: step.timestamp)

@@ -27,6 +27,7 @@ package struct RuleEngine: Sendable {
     var observer = Observer()
     var interests = Interests()
     var values = CurrentValues()
+    private var questions: SensorQuestions = SensorQuestions()
     var alarms: AlarmMachine
     var derivation: DerivationMachine
     var relays = RelayMachine()
@@ -205,6 +206,9 @@ package struct RuleEngine: Sendable {
         step.rules.readLimits(from: step.setpoints, after: old)
         step.formerDuties.formUnion(old.alarms.map(\.duty) + old.notifiers.map(\.duty))
         interests.setRules(new)
+        questions.setRules(new, now: step.now)
+        values.firstValuesDueAt = (startedAt ?? step.now) + (new.isInCrashLoop ? .zero : RuleTiming.answerTime)
+        values.isSentOnChange = { new.isSentOnChange($0) }
         let ring = includingSiblings(ring, new)
         observer.setRules(step.rules, now: step.now)
         step.devicesWithOwnSwitched = RelaySeries.devicesWithOwnMetric(in: ring, step)
@@ -264,7 +268,8 @@ package struct RuleEngine: Sendable {
         replaceEndedHolds(step)
         historyReader.requestNext(&alarms, &step)
         guard step.isInformed else { return }
-        AlarmHandling.tick(&step)
+        questions.tick(values, &step)
+        AlarmHandling.tick(alarms, &step)
         let diagnosis = diagnosis(step.rules, step.isolation, step.index)
         faults.tick(faultRecorder, diagnosis, &step)
         outbox.review(&step)

@@ -23,6 +23,13 @@ package enum RuleTiming {
     /// A reading is live if it reaches the rules within this time. A commit is faster, and a takeover is slower.
     static let liveReadingAge: Duration = .seconds(3)
 
+    // MARK: Values
+
+    /// The time that a sensor has to answer, after a start or the loss of its value. Relays stay as they are meanwhile.
+    static let answerTime: Duration = .seconds(15)
+    /// The default of `max_age`. It outlasts one lost report of a Tasmota, which sends every five minutes.
+    static let usualMaximumAge: Duration = .seconds(720)
+
     // MARK: Relays
 
     /// A relay that has not followed for this long has a fault.

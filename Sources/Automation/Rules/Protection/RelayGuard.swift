@@ -51,9 +51,10 @@ struct RelayGuard: Sendable {
     /// Finds the ``stopCause``. Call it at each step while this gateway switches the relay.
     mutating func update(_ known: RelayKnowledge, _ values: CurrentValues, _ step: inout Step) {
         let relay: Relay = known.relay
+        let foundOnAt: Duration? = known.foundOnAt(now: step.now)
         requirements = Evaluation(
             relay.protections.requirements, maximumAge: relay.protections.maximumAge, for: relay,
-            foundOnAt: known.foundOnAt(now: step.now), values, step)
+            isRunning: foundOnAt != nil || known.level == true, foundOnAt: foundOnAt, values, step)
         trips.step(known, &step)
         if let failedProof: StopCause = proof.step(known, values, &step) {
             stopCause = failedProof

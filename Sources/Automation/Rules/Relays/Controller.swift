@@ -10,7 +10,7 @@ struct Controller: Sendable {
         case betweenLimits(Duration)
         /// The value is beyond the limit that ends a run.
         case stop(Duration)
-        /// The last value from before a restart or an outage lets the relay keep its state.
+        /// An ``Input/Grace`` lets the relay keep its state.
         case keptValue
         /// The safe state applies, and that is a fault.
         case noInput(InputProblem)
@@ -20,11 +20,13 @@ struct Controller: Sendable {
         case noTime
     }
 
-    /// The state that values from before a restart or an outage may preserve.
+    /// The state of the relay, where the safe state would change it.
     enum Past {
-        case running(foundOnAt: Duration)
-        /// The relay is off, and its safe state would start it.
-        case idle
+        /// See ``RelayKnowledge/foundOnAt(now:)``.
+        case running(foundOnAt: Duration?)
+        /// The relay has no run, and its safe state would start it. Only the last value may speak for one that has not
+        /// reported off.
+        case idle(isKnownOff: Bool)
     }
 
     let rule: ControlRule
@@ -55,17 +57,17 @@ struct Controller: Sendable {
         }
         let sign: Double = limits.raisesValue ? 1 : -1
         guard sign * on <= sign * off else { return .noInput(.limitsReversed) }
-        func kept(foundOnAt: Duration) -> Double? {
-            values.keptValue(of: series, foundOnAt: foundOnAt, since: step.now - rule.maximumAge)?.number(
-                comparedWith: [on, off])
+        let foundOnAt: Duration? = if case .running(let time) = past { time } else { nil }
+        let input = Input(
+            series, limits: [on, off], maximumAge: rule.maximumAge, for: relay, foundOnAt: foundOnAt, values, step)
+        switch (past, input.grace) {
+        case (.running, let grace?) where grace.permits({ sign * $0 <= sign * off }): return .keptValue
+        case (.idle, .uncertain(let value)) where sign * value >= sign * on: return .keptValue
+        case (.idle(isKnownOff: true), .wait): return .keptValue
+        default: break
         }
-        switch past {
-        case .running(let time): if let value = kept(foundOnAt: time), sign * value <= sign * off { return .keptValue }
-        // A sensor that goes offline gives the safe state at once.
-        case .idle: if let value = kept(foundOnAt: .zero), sign * value >= sign * on { return .keptValue }
-        case nil: break
-        }
-        switch Input(series, limits: [on, off], maximumAge: rule.maximumAge, for: relay, values, step) {
+        switch input.content {
+        case .unusable(let problem) where input.isWaiting: return .awaitingInput(problem)
         case .unseen
         where step.awaitsFirstReading(since: since, for: rule.maximumAge, unless: .controlUnable, rule.name):
             return .awaitingInput(.notSeenYet(series: series))

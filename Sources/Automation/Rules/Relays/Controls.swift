@@ -73,9 +73,12 @@ struct Controls: Sendable {
     }
 
     private static func past(of chosen: Rotation.Candidate, under rule: ControlRule, hasRun: Bool) -> Controller.Past? {
-        if let time = chosen.foundOnAt { return hasRun ? .running(foundOnAt: time) : nil }
+        if chosen.foundOnAt != nil || chosen.level == true {
+            return hasRun ? .running(foundOnAt: chosen.foundOnAt) : nil
+        }
         let isSafeOn = rule.safeLevel ?? chosen.relay.safeLevel
-        return isSafeOn && !hasRun && chosen.relay.address?.isOnNetwork == true ? .idle : nil
+        let mayBeOff: Bool = chosen.level == false || chosen.relay.address?.isOnNetwork == true
+        return isSafeOn && !hasRun && mayBeOff ? .idle(isKnownOff: chosen.level == false) : nil
     }
 
     /// Continues the runs that `max_on` has cut short, if an edit has raised that limit.

@@ -50,7 +50,13 @@ struct RelayRequests {
                 return Wish(isOn: relay.safeLevel, source: .blindAlarm(demand.source), basis: .noInput)
             }
             let age = step.rules.alarms.first { $0.duty == alarm.key.duty }?.rule.maximumAge ?? defaultMaximumAge
-            if values.isCurrent(source, maximumAge: age, now: step.now) { basis = .alarmValue }
+            switch values.state(of: values[source], maximumAge: age, now: step.now) {
+            case .current: basis = .alarmValue
+            // The cause of the alarm may have ended while the gateway was stopped.
+            case .checking(nil), .uncertain: if demand.isOn, step.now < values.firstValuesDueAt { basis = .keptValue }
+            case .checking: basis = .alarmValue
+            case .none, .failed, .old: break
+            }
         }
         return Wish(isOn: demand.isOn, source: .alarm(demand.source), basis: basis, maintains: demand.maintains)
     }

@@ -19,7 +19,7 @@ struct Wish: Sendable {
     enum Basis: Equatable {
         /// A control with a current value, from this time.
         case controlValue(Duration)
-        /// A control with a value from before a restart or an outage. That keeps a relay on, but starts none.
+        /// A rule with an ``Input/Grace``. That keeps a relay on, but starts none.
         case keptValue
         /// An alarm whose series has a current value.
         case alarmValue

@@ -10,11 +10,11 @@ struct CurrentValues: Sendable {
         fileprivate(set) var dated: Observation?
         /// A later confirmation of that value. It is kept apart, as it overtakes readings that wait for their commit.
         fileprivate var confirmation: Observation?
-        fileprivate var undated: Observation?
-        /// The last value before a restart or a lost connection, until the series has a current one again.
-        fileprivate(set) var kept: Observation?
+        fileprivate(set) var undated: Observation?
+        /// The last value before the start or a loss, until the series has a usable one again.
+        fileprivate(set) var lastUsable: Observation?
         /// The time until which a change of the value may have been lost.
-        fileprivate var doubtedAt: Duration?
+        fileprivate(set) var doubtedAt: Duration?
         /// The value that a broker retains, and when that was seen.
         fileprivate var retained: (value: Value, at: Duration)?
         fileprivate(set) var health = SeriesHealth()
@@ -55,12 +55,12 @@ struct CurrentValues: Sendable {
                 let fits = observation.value == newest.value || newest.kind == .ended || newest.origin == .ring
                 if fits, observation.time > newest.time {
                     confirmation = observation
-                    kept = nil
+                    if observation.isUsable { lastUsable = nil }
                 }
             } else if observation.time >= dated?.time ?? observation.time {
+                lastUsable = observation.isUsable ? nil : current.flatMap { $0.isUsable ? $0 : nil } ?? lastUsable
                 dated = observation
                 confirmation = nil
-                if observation.kind != .ended { kept = nil }
             }
         }
     }
@@ -82,6 +82,10 @@ struct CurrentValues: Sendable {
     /// When each device went offline for what is only guessed to be a sleep. It is kept by device, as the will may
     /// overtake the first readings.
     private var guessedSleeps: [SiteSeries: Duration] = [:]
+
+    /// The end of the wait after the start.
+    var firstValuesDueAt: Duration = .zero
+    var isSentOnChange: @Sendable (Observation) -> Bool = { _ in false }
 
     subscript(name: String) -> [Entry] { entries[name] ?? [] }
 
@@ -121,31 +125,10 @@ struct CurrentValues: Sendable {
         entries.values.joined().contains { !$0.health.hasOnlyTexts && $0.newest.map { isMeant($0.series) } == true }
     }
 
-    /// `true` if the series has a dated value that is not older than `maximumAge`.
-    func isCurrent(_ source: SiteSeries, maximumAge: Duration, now: Duration) -> Bool {
-        guard let observation = self[source]?.current else { return false }
-        return observation.kind != .ended && now - observation.time <= maximumAge
-    }
-
     /// Returns the next time at which a value of the series becomes older than `maximumAge`; `nil` if none will.
     func nextExpiry(of name: String, maximumAge: Duration, now: Duration) -> Duration? {
-        let usable: [Observation?] = self[name].flatMap { [$0.current, $0.undated, $0.kept] } + [inherited[name]]
+        let usable: [Observation?] = self[name].flatMap { [$0.current, $0.undated, $0.lastUsable] } + [inherited[name]]
         return usable.compactMap { $0.map { $0.time + maximumAge } }.filter { $0 >= now }.min()
-    }
-
-    /// The value with which a running relay may bridge a restart, an outage or an edit; `nil` if the series has a
-    /// current one.
-    ///
-    /// - Parameters:
-    ///   - foundOnAt: When the relay came back into reach. A sensor that went offline later has failed by itself.
-    ///   - oldest: An earlier value does not count.
-    func keptValue(of name: String, foundOnAt: Duration?, since oldest: Duration) -> Value? {
-        if foundOnAt != nil, let value = inheritedValue(of: name, since: oldest) { return value }
-        guard let foundOnAt, self[name].count == 1, let entry = self[name].first, let kept = entry.kept,
-            kept.time >= oldest, entry.current.map({ $0.kind == .ended && $0.time <= foundOnAt }) ?? true
-        else { return nil }
-        // A reading from the broker's queue is later, whatever its age.
-        return entry.undated.flatMap { $0.time > kept.time ? $0.value : nil } ?? kept.comparedValue
     }
 
     /// Returns the last value of the series that this one has replaced in an edit; `nil` once it has had a value of its
@@ -161,7 +144,10 @@ struct CurrentValues: Sendable {
         for (old, new) in replacements where self[old].count == 1 { inherited[new] = self[old][0].current }
     }
 
-    mutating func keep(_ value: Observation?, of source: SiteSeries) { change(source) { $0.kept = value } }
+    /// Sets the last value before the start or a loss.
+    mutating func keep(_ value: Observation) {
+        change(value.source) { if $0.current?.isUsable != true { $0.lastUsable = value.isUsable ? value : nil } }
+    }
 
     /// Returns `true` unless the table has this observation already, or a later one.
     func isNews(_ observation: Observation) -> Bool {
@@ -235,7 +221,9 @@ struct CurrentValues: Sendable {
                 guard let old: SiteSeries = entry.newest?.source, old.board == nil else { return entry }
                 let source = SiteSeries(old.series, board: board(old.series.device))
                 var moved: Entry = entry
-                for part in [\Entry.dated, \.confirmation, \.undated, \.kept] { moved[keyPath: part]?.source = source }
+                for part in [\Entry.dated, \.confirmation, \.undated, \.lastUsable] {
+                    moved[keyPath: part]?.source = source
+                }
                 return moved
             }
         }

@@ -19,7 +19,7 @@ struct Evaluation: Sendable {
     private(set) var doubted: Comparison?
     /// The time of the oldest value; `nil` if there is none.
     private(set) var oldest: Duration?
-    /// `true` if a condition holds only by a value from before a restart or an outage.
+    /// `true` if a condition holds only by an ``Input/Grace``.
     private(set) var usesKeptValue = false
 
     var isTrue: Bool { failed == nil && unknown == nil }
@@ -27,9 +27,12 @@ struct Evaluation: Sendable {
     /// Makes the evaluation of an empty list, which is true.
     init() {}
 
-    /// - Parameter foundOnAt: See ``RelayKnowledge/foundOnAt(now:)``; `nil` accepts only current values.
+    /// - Parameters:
+    ///   - isRunning: `false` accepts only current values.
+    ///   - foundOnAt: See ``RelayKnowledge/foundOnAt(now:)``.
     init(
-        _ comparisons: [Comparison], maximumAge: Duration, for relay: Relay?, foundOnAt: Duration? = nil,
+        _ comparisons: [Comparison], maximumAge: Duration, for relay: Relay?, isRunning: Bool = false,
+        foundOnAt: Duration? = nil,
         _ values: CurrentValues, _ step: Step
     ) {
         // Most lists are empty, and this runs several times a second for each rule.
@@ -39,12 +42,14 @@ struct Evaluation: Sendable {
                 if let problem = comparison.threshold.problem(in: step.setpoints) { addUnknown(comparison, problem) }
                 continue
             }
-            let kept = values.keptValue(of: comparison.series, foundOnAt: foundOnAt, since: step.now - maximumAge)
-            if let value = kept?.number(comparedWith: [limit]), comparison.holds(value, against: limit) {
+            let input = Input(
+                comparison.series, limits: [limit], maximumAge: maximumAge, for: relay, foundOnAt: foundOnAt, values,
+                step)
+            if isRunning, input.grace?.permits({ comparison.holds($0, against: limit) }) == true {
                 usesKeptValue = true
                 continue
             }
-            switch Input(comparison.series, limits: [limit], maximumAge: maximumAge, for: relay, values, step) {
+            switch input.content {
             case .unseen: addUnknown(comparison, .notSeenYet(series: comparison.series))
             case .unusable(let problem): addUnknown(comparison, problem)
             case .value(_, let time) where relay != nil && Self.mayBeAsleep(comparison.series, after: time, values):

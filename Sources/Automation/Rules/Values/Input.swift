@@ -1,40 +1,71 @@
 import Model
 
 /// What a rule can use of one series.
-enum Input {
-    /// `time` is the last at which the value was known to hold.
-    case value(Double, time: Duration)
-    /// No gateway has had a value of it since this one started.
-    case unseen
-    case unusable(InputProblem)
+struct Input {
+    enum Content {
+        /// `time` is the last at which the value was known to hold.
+        case value(Double, time: Duration)
+        /// No gateway has had a value of it since this one started.
+        case unseen
+        case unusable(InputProblem)
+    }
+
+    /// What may keep a relay as it is, although the series has no current value.
+    enum Grace {
+        case wait
+        case uncertain(Double)
+
+        func permits(_ isAllowed: (Double) -> Bool) -> Bool {
+            if case .uncertain(let value) = self { isAllowed(value) } else { true }
+        }
+    }
+
+    private(set) var content: Content = .unseen
+    private(set) var grace: Grace?
+
+    var isWaiting: Bool { if case .wait = grace { true } else { false } }
 
     /// - Parameters:
     ///   - series: `DEVICE/METRIC`.
     ///   - limits: The limits with which the rule compares the value.
     ///   - relay: The relay that depends on the value. An output of a board prefers the sensors of that board.
+    ///   - foundOnAt: See ``RelayKnowledge/foundOnAt(now:)``.
     init(
-        _ series: String, limits: [Double], maximumAge: Duration, for relay: Relay?, _ values: CurrentValues,
-        _ step: Step
+        _ series: String, limits: [Double], maximumAge: Duration, for relay: Relay?, foundOnAt: Duration? = nil,
+        _ values: CurrentValues, _ step: Step
     ) {
-        var known = values[series].compactMap(\.current)
+        var entries: [CurrentValues.Entry] = values[series]
         if step.rules.isSite, relay?.isShared == false, let own = SiteSeries(description: series, board: step.name),
             step.rules.exists(own)
         {
-            known = known.filter { $0.source.board == step.name }
+            entries = entries.filter { $0.newest?.source.board == step.name }
         }
-        let fresh = known.filter { step.now - $0.time <= maximumAge }
-        if known.isEmpty {
-            self = .unseen
-        } else if fresh.isEmpty {
-            self = .unusable(.silent(series: series, maximumAge: maximumAge))
-        } else if fresh.count > 1 {
-            self = .unusable(.ambiguous(series: series))
-        } else if let relay, step.isBlind(relay, to: fresh[0].source) {
-            self = .unusable(.noNetwork)
-        } else if let number = fresh[0].comparedValue?.number(comparedWith: limits) {
-            self = .value(number, time: fresh[0].time)
-        } else {
-            self = .unusable(.noUsableValue(series: series))
+        let recent: [CurrentValues.Entry] = entries.filter {
+            $0.current.map { step.now - $0.time <= maximumAge } == true
+        }
+        guard recent.count <= 1 else {
+            content = .unusable(.ambiguous(series: series))
+            return
+        }
+        let entry: CurrentValues.Entry? =
+            recent.first ?? entries.first { $0.current != nil } ?? (entries.count == 1 ? entries[0] : nil)
+        if let relay, let source: SiteSeries = recent.first?.newest?.source, step.isBlind(relay, to: source) {
+            content = .unusable(.noNetwork)
+            return
+        }
+        if entry?.current != nil { content = .unusable(.noUsableValue(series: series)) }
+        switch values.state(of: entry, maximumAge: maximumAge, relayFoundAt: foundOnAt, now: step.now) {
+        case .current(let value):
+            if let number = value.comparedValue?.number(comparedWith: limits) {
+                content = .value(number, time: value.time)
+            }
+        case .old: content = .unusable(.silent(series: series, maximumAge: maximumAge))
+        case .checking: grace = .wait
+        case .uncertain(let value): grace = value.number(comparedWith: limits).map(Grace.uncertain)
+        case .none, .failed: break
+        }
+        if foundOnAt != nil, let value: Value = values.inheritedValue(of: series, since: step.now - maximumAge) {
+            grace = value.number(comparedWith: limits).map(Grace.uncertain)
         }
     }
 }

@@ -62,7 +62,7 @@ struct Observation: Sendable {
     var time: Duration
     var kind = Kind.sent
     var origin = Origin.thisGateway
-    /// `true` for a value of the ring whose time is on a clock that still holds.
+    /// `true` for a value of the ring or of a broker's queue whose time is on a clock that still holds.
     var hasKnownAge = false
     /// The number that the sensor has sent, if only the `deadband` has kept it from replacing ``value``.
     var actual: Double?
@@ -72,6 +72,10 @@ struct Observation: Sendable {
     var unendedValue: Value? { kind == .ended ? nil : value }
     /// The value that limits are compared with; `nil` after its end. Windows and derived series use the stored one.
     var comparedValue: Value? { kind == .ended ? nil : actual.map(Value.number) ?? value }
+    /// `false` after its end, and for a text that is no state.
+    var isUsable: Bool { unendedValue?.number(comparedWith: []) != nil }
+    /// The news that this undated value has held at its time.
+    var dated: Observation { Observation(source: source, value: value, time: time + .milliseconds(1), kind: .repeated) }
     var asEnd: Observation { Observation(source: source, value: value, time: time, kind: .ended) }
     /// The value as a number; `nil` for a text, and after its end.
     var number: Double? { unendedValue?.asNumber }

@@ -4,8 +4,13 @@ import Model
 struct Observer: Sendable {
     /// A gateway that returns gets copies of later readings for a while.
     private static let recallTime = Duration.seconds(60)
+    /// A broker's queue is empty after this time without a reading from it.
+    private static let queueEndTime: Duration = .seconds(2)
 
     private var backlog = Backlog()
+    /// The last reading of each series in a broker's queue, if that has its true time, until the queue is empty.
+    private var queued: [SiteSeries: Observation] = [:]
+    private var queueReadAt: Duration = .zero
     /// The detector of suspensions; `nil` before the first tick.
     private var detector: SuspensionDetector?
     /// Messages wait in the socket while a process is suspended, and then get the time of its return. Those of this
@@ -20,7 +25,7 @@ struct Observer: Sendable {
 
     mutating func setLimits(_ rules: RuleSet) { backlog.setRules(rules.alarms.map(\.rule)) }
 
-    var hasOpenBurst: Bool { backlog.hasOpenBurst }
+    var hasOpenBurst: Bool { backlog.hasOpenBurst || !queued.isEmpty }
 
     /// `true` while the ring may get readings from before the start.
     func isRecalling(now: Duration) -> Bool { now < recallsUntil }
@@ -34,6 +39,10 @@ struct Observer: Sendable {
         var observation = Observation(
             source: source, value: reading.value, time: reading.measuredAt, kind: Observation.Kind(reading.quality))
         guard observation.kind != .ended else { return (observation, true) }
+        if reading.wasQueued {
+            queueReadAt = now
+            if observation.kind == .sent, queued.count < Limits.series { queued[source] = observation }
+        }
         if reading.wasQueued || suspension?.contains(now) == true { observation.kind = .undated }
         return (observation, backlog.admit(observation, isQueued: observation.kind == .undated, now: now))
     }
@@ -42,7 +51,12 @@ struct Observer: Sendable {
     mutating func tick(now: Duration) -> (current: [Observation], history: [AlarmChange]) {
         detector = detector ?? SuspensionDetector()
         noticeSuspension(now: now)
-        return backlog.tick(now: now)
+        var (current, history) = backlog.tick(now: now)
+        if !queued.isEmpty, now - queueReadAt >= Self.queueEndTime {
+            current += exchange(&queued, with: [:]).values.sorted { $0.source.description < $1.source.description }
+                .map(\.dated)
+        }
+        return (current, history)
     }
 
     /// The last readings of the site and of this board. The hardware of other boards is left out, as a gateway of an

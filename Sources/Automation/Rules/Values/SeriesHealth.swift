@@ -6,8 +6,10 @@ struct SeriesHealth: Sendable {
         let since: Duration
         /// When the device has last sent something unusable; `nil` if it is only offline.
         var rejectedAt: Duration?
-        /// `true` if the device has connected again after its last will.
-        var isOnline: Bool = false
+        /// When the device has connected again after its last will.
+        var onlineAt: Duration?
+
+        var isOnline: Bool { onlineAt != nil }
     }
 
     private enum Content {
@@ -93,7 +95,7 @@ struct SeriesHealth: Sendable {
     }
 
     mutating func noteOnline(at time: Duration) {
-        if let since: Duration = loss?.since, time >= since { loss?.isOnline = true }
+        if let since: Duration = loss?.since, time >= since { loss?.onlineAt = time }
     }
 
     /// Records that the silence until this time says nothing about the sensor.
@@ -101,6 +103,6 @@ struct SeriesHealth: Sendable {
 
     private mutating func lose(at time: Duration) {
         if loss == nil, time >= usableAt ?? time { loss = Loss(since: time) }
-        loss?.isOnline = false
+        loss?.onlineAt = nil
     }
 }

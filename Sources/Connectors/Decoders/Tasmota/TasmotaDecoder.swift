@@ -185,6 +185,14 @@ extension ArraySlice<UInt8> {
 extension DecoderKind {
     package static let tasmota = DecoderKind(
         "tasmota", keys: [.paths, .units, .timeZone], sendsLocalTime: true, topics: { _ in ["tele/{device}/SENSOR"] },
+        question: { levels, _, _ in
+            // Without a payload it changes no setting, and `STATE` and `SENSOR` follow at once.
+            guard ["SENSOR", "STATE", "+", "#"].contains(levels.last), let prefix = levels.firstIndex(of: "tele")
+            else { return nil }
+            var topic: [String] = levels.dropLast() + ["TelePeriod"]
+            topic[prefix] = "cmnd"
+            return Message(topic: topic.joined(separator: "/"), payload: [])
+        },
         make: { TasmotaDecoder($0) })
 }
 

@@ -1,13 +1,14 @@
-import GatewaySetup
-import HTTPClient
-import Logging
-import HTTPAPI
 import Devices
 import GatewayLog
+import GatewaySetup
+import HTTPAPI
+import HTTPClient
+import Logging
 import Model
 import Posix
 import SavedFiles
 import Supervision
+import SupervisionCore
 import Synchronization
 import TOMLConfiguration
 
@@ -71,7 +72,8 @@ package final class Gateway: Sendable {
         await context.core.begin(directives)
         cluster = assembly.makeCluster(context, brokers, commandHub, site)
         rules = RuleService(
-            inbox: assembly.ruleInbox, site: site, links: brokers.links, commandHub: commandHub, history: history)
+            inbox: assembly.ruleInbox, site: site, links: brokers.links, commandHub: commandHub, history: history,
+            isInCrashLoop: assembly.crashes.history.pause > .zero)
         catalogue = CatalogueTask(
             context: context, links: brokers.links, meters: devices.meters, store: store)
         adjustments = AdjustmentTask(live: context.live, bucket: context.buckets.adjustments, site: site, store: store)

@@ -1,12 +1,14 @@
 import APIDocuments
 import ConnectorKit
-import HTTPAPI
+import Devices
+import Drivers
 import Duties
 import Environment
 import GatewayCore
 import GatewayLog
 import GatewaySetup
 import GatewayStatus
+import HTTPAPI
 import Logging
 import MQTTLink
 import Model
@@ -24,6 +26,8 @@ actor RuleRunner {
     /// The engine answers a ticket earlier, unless its task has ended.
     private static let answerLimit = Duration.seconds(10)
     private static let pollInterval: Duration = .seconds(1)
+    /// One answer serves all series of a device that are asked within this time.
+    private static let sharedAnswerTime: Duration = .milliseconds(900)
     private static let setpointInterval = Duration.milliseconds(250)
 
     /// Sent when the alarms, relays or notifications have changed.
@@ -52,13 +56,20 @@ actor RuleRunner {
     private var commandDuties: [String: DutyID] = [:]
     private var delegated: Set<String> = []
     private var setpoints: [String: String] = [:]
+    /// When the recent questions to sensors were sent, by their topics.
+    private var questions: [String: Duration] = [:]
+    private let isInCrashLoop: Bool
     private var lastPoll = Duration.zero
     private var published: (revision: UInt64?, json: [UInt8], connections: Set<Publishers.Connection>) = (nil, [], [])
 
     private var context: GatewayContext { site.surroundings.context }
     private var files: DataDirectory { site.surroundings.store.files }
 
-    init(inbox: RuleInbox, site: SiteService, commandHub: CommandHub, ring: RingReader, stored: StoredReadings) {
+    init(
+        inbox: RuleInbox, site: SiteService, commandHub: CommandHub, ring: RingReader, stored: StoredReadings,
+        isInCrashLoop: Bool
+    ) {
+        self.isInCrashLoop = isInCrashLoop
         self.stored = stored
         self.inbox = inbox
         self.site = site
@@ -275,6 +286,7 @@ actor RuleRunner {
         defined = version
         rules.adopt(context.catalogue)
         rules.adopt(notifiersOfPeers: names.notifiersOfPeers.all, defaults: names.notifiersOfPeers.defaults)
+        rules.isInCrashLoop = isInCrashLoop
         rules.isOfSite = { names.isOfSite($0) }
         rules.exists = { [isSite = rules.isSite] source in
             let device = source.series.device
@@ -332,12 +344,26 @@ actor RuleRunner {
             if isWired(device) { commandHub.switchRelay(device, isOn: isOn, isForced: isForced) }
         case .renewTimer(let device): if isWired(device) { commandHub.renewTimer(of: device) }
         case .askRelay(let device): commandHub.askRelay(device)
+        case .askSensor(let series): ask(for: series)
         case .audit(let line):
             commandHub.record(line)
             let source = "relay \(line.device)"
             log.line(.notice, source: source, burst: 20, "\(source): \(line.text), for \(line.source)")
         case .duties(let event): site.duties.handle(event)
         case .answer(let ticket, let refusal): tickets[ticket]?.offer(refusal)
+        }
+    }
+
+    private func ask(for series: Series) {
+        let configuration: GatewayConfiguration = context.configuration
+        let now: Duration = context.clock.uptime
+        questions = questions.filter { now - $0.value < Self.sharedAnswerTime }
+        for element in configuration.elements(of: series.device, in: context.directory) {
+            guard let question: Message = element.question(for: series), questions[question.topic] == nil,
+                let broker = configuration.brokers.first(where: { $0.name == element.mqtt?.broker }), broker.publish
+            else { continue }
+            questions[question.topic] = now
+            context.publishers[broker.name]?.sendOnce(topic: question.topic, payload: question.payload)
         }
     }
 

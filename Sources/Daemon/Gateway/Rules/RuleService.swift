@@ -24,12 +24,15 @@ final class RuleService: Sendable {
 
     var context: GatewayContext { site.surroundings.context }
 
-    init(inbox: RuleInbox, site: SiteService, links: IngestLinks, commandHub: CommandHub, history: HistoryStore) {
+    init(
+        inbox: RuleInbox, site: SiteService, links: IngestLinks, commandHub: CommandHub, history: HistoryStore,
+        isInCrashLoop: Bool
+    ) {
         self.inbox = inbox
         self.site = site
         runner = RuleRunner(
             inbox: inbox, site: site, commandHub: commandHub, ring: RingReader(site, links: links),
-            stored: StoredReadings(history: history))
+            stored: StoredReadings(history: history), isInCrashLoop: isInCrashLoop)
         _ = reconfigure()
         site.files.setLossFinder { [weak self] in await self?.losses(under: $0) ?? [] }
         commandHub.orderHandler = { [weak runner, context] order in

@@ -19,12 +19,18 @@ package final class DecoderKind: Sendable {
         case metrics
     }
 
+    /// Returns the read-only request that makes a device send a value; `nil` if this topic gives none.
+    ///
+    /// It gets the levels of a topic of the device, the name that `{device}` stands for, and the metric.
+    package typealias Question = @Sendable (_ levels: [String], _ name: String, _ metric: String) -> Message?
+
     /// The word of the configuration. It is part of the fingerprints that gateways compare.
     package let name: String
     package let keys: Set<Key>
     package let topicUse: TopicUse
     /// `true` if senders give their local time without a zone. They are usually in the zone of the gateway.
     package let sendsLocalTime: Bool
+    package let question: Question?
     private let topics: @Sendable (DecoderSettings) -> [String]
     /// Returns `nil` if the message belongs to no device.
     let sender: (@Sendable (Message) throws(Rejection) -> Sender?)?
@@ -36,7 +42,7 @@ package final class DecoderKind: Sendable {
     package init(
         _ name: String, keys: Set<Key> = [], topicUse: TopicUse = .none, sendsLocalTime: Bool = false,
         topics: @escaping @Sendable (DecoderSettings) -> [String] = { _ in [] },
-        sender: (@Sendable (Message) throws(Rejection) -> Sender?)? = nil,
+        sender: (@Sendable (Message) throws(Rejection) -> Sender?)? = nil, question: Question? = nil,
         make: @escaping @Sendable (DecoderSettings) -> any Decoder
     ) {
         self.name = name
@@ -45,6 +51,7 @@ package final class DecoderKind: Sendable {
         self.sendsLocalTime = sendsLocalTime
         self.topics = topics
         self.sender = sender
+        self.question = question
         self.make = make
     }
 

@@ -52,7 +52,7 @@ package enum SourceReport: Hashable, Sendable {
 /// | a value that is rejected or dropped, or an unreadable one | a change was missed |
 /// | a value that is rejected, or the third unreadable message in a row | a rejection |
 /// | retained | its values, if they are sent on change |
-/// | queued or repeated | none, as it says nothing of the present |
+/// | repeated, or queued without its time | none, as it says nothing of the present |
 struct SourceWatch: Sendable {
     /// As the device has last reported it.
     private enum Presence: Sendable {
@@ -128,7 +128,7 @@ struct SourceWatch: Sendable {
         } else {
             for metric in decoded.refused { missChange(of: metric, at: timestamp, &reports) }
         }
-        guard !input.message.isRetained, !input.isQueued, !isOld else {
+        guard !input.message.isRetained, !input.isUndated, !isOld else {
             if let isOnline { presence = isOnline ? .unknown : .offline(since: nil) }
             return
         }
@@ -141,7 +141,7 @@ struct SourceWatch: Sendable {
         }
         if isOnline == false { return receiveWill(decoded, at: timestamp, series, &reports) }
         if isOnline == true { receiveBirth(at: timestamp.uptime) }
-        guard !decoded.measurements.isEmpty, !declarations.isEmpty else { return }
+        guard !decoded.measurements.isEmpty, !declarations.isEmpty, !input.isQueued else { return }
         if let heardAt, timestamp.uptime.rawValue - heardAt.rawValue < Self.confirmationInterval { return }
         heardAt = timestamp.uptime
         reports.append(.heard(device, timestamp, declarations))

@@ -78,6 +78,8 @@ package struct Judge: Sendable {
         return true
     }
 
+    package mutating func ask(_ sensor: Sensor) { plant.ask(sensor) }
+
     /// Lets up to a second pass, and returns what the devices do at its end.
     package mutating func advance(by elapsed: Duration) -> Plant.Output {
         exemptions.count(elapsed, of: plant)

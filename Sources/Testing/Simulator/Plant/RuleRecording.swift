@@ -57,6 +57,7 @@ package final class RuleRecording {
         case .switchRelay(let device, let isOn, let isForced): "switch \(device) \(isOn), forced \(isForced)"
         case .renewTimer(let device): "renew \(device)"
         case .askRelay(let device): "ask \(device)"
+        case .askSensor(let series): "ask \(series)"
         case .audit(let line): "audit \(line.device) \(line.text) for \(line.source)"
         case .duties(.cutOff(let isCutOff)): "cut off \(isCutOff)"
         // The others only repeat the readiness of the relays, once a second.

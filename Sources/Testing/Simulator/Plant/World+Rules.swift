@@ -346,6 +346,12 @@ extension World {
             case .switchRelay(let device, let isOn, let isForced): send(isOn: isOn, to: device, isForced: isForced)
             case .renewTimer(let device): if site.bug != .timerNotRenewed { send(isOn: true, to: device) }
             case .askRelay(let device): send(isOn: nil, to: device)
+            case .askSensor(let series):
+                // The others cannot be asked.
+                guard series.device.rawValue == Plant.tank.sensor.name, let broker = site.sensors.broker,
+                    site.broker(for: gateway.index) == broker
+                else { break }
+                site.judge.ask(Plant.tank.sensor)
             case .duties(let event): step(gateway, duties: event)
             case .answer(let ticket, let refusal):
                 if let order = process.orders.removeValue(forKey: ticket) {
