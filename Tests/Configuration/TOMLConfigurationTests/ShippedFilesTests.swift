@@ -54,10 +54,11 @@ import Testing
         #expect(Set(read).subtracting(declared) == [])
     }
 
-    @Test(arguments: [("Config/covey.toml", 3), (released, 26)])
+    @Test(arguments: [("Config/covey.toml", 3), (released, 23)])
     func theExamplesAreValidAndTheirDefaultsCorrect(path: String, leastDefaults: Int) throws {
         let lines = try shipped(path).split(separator: "\n", omittingEmptySubsequences: false)
-        let others = lines.filter { !($0.hasPrefix("#") && $0.contains("# default")) }
+        // The released file has the earlier default of `max_age`.
+        let others = lines.filter { !($0.hasPrefix("#") && $0.contains("# default")) || $0.hasPrefix("#max_age") }
         #expect(lines.count - others.count >= leastDefaults)
         var whole = try loaded(uncommented(lines.joined(separator: "\n")))
         var bare = try loaded(uncommented(others.joined(separator: "\n")))

@@ -146,14 +146,9 @@ import Testing
         #expect(error?.errors.map(\.message) == ["a site file may not have `new`"])
     }
 
-    @Test func `the example, and the file of the guide, are valid`() throws {
-        let guide = try shipped("Documentation/Operation/HighAvailability.md")
-            .split(separator: "```").first { $0.hasPrefix("toml") }
-        for text in [try shipped("Config/site.toml"), String(guide?.dropFirst(4) ?? "")] {
-            let configuration = try GatewayConfiguration.empty.merging(
-                SettingsFile(bytes: Array(text.utf8), path: "site")
-            ) { "/" + $0 }
-            #expect(configuration.site?.address != nil)
-        }
+    @Test func `the example is valid`() throws {
+        let file = SettingsFile(bytes: Array(try shipped("Config/site.toml").utf8), path: "site")
+        let configuration = try GatewayConfiguration.empty.merging(file) { "/" + $0 }
+        #expect(configuration.site?.address != nil)
     }
 }

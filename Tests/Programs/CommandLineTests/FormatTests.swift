@@ -216,7 +216,7 @@ import Testing
         #expect(try await head(Samples.well).first == "g  ok: 5 readings stored, all of them uploaded")
         let empty = try await head(Samples.empty)
         #expect(empty[0] == "g  ok: 0 readings stored")
-        #expect(empty[1].hasPrefix("  next: no device is configured: add a [[device]]"), "\(empty)")
+        #expect(empty[1].hasPrefix("  next: no device is configured: sudo covey init"), "\(empty)")
         #expect(empty.contains { $0.hasPrefix("  next: no upload is configured") }, "\(empty)")
         let failing = try await head(Samples.failing)
         #expect(failing[0] == "g  failed: readings stay in memory: no space left on device")

@@ -12,7 +12,7 @@ import Testing
         (["staus"], "unknown command \"staus\"; did you mean covey status?"),
         (["Latest"], "unknown command \"Latest\"; did you mean covey latest?"),
         (["key", "genrate", "x"], "unknown command \"genrate\"; did you mean covey key generate?"),
-        (["fly"], "unknown command \"fly\"; the commands are init, check, web"),
+        (["fly"], "unknown command \"fly\"; the commands are init, edit, check"),
     ])
     func `a mistyped command is reported with the closest one`(words: [String], message: String) async throws {
         let outcome = try await Child.run(words)

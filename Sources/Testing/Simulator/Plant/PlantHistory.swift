@@ -24,7 +24,7 @@ package enum PlantBug: String, CaseIterable, Sendable {
     case minimumTimeTooLong
     case tripsIgnored
     case removalNotAnnounced
-    case addressUnknown
+    case storedValuesLost
     case relayReportsLost
     case oldStatesRepeated
     case faultDelayIgnored
@@ -37,7 +37,6 @@ package enum PlantBug: String, CaseIterable, Sendable {
         case .minimumTimeLostByRestart where time > .zero: relay.protections.minimumOff = .zero
         case .minimumTimeTooLong: relay.protections.minimumOff *= 10
         case .interlockLost: relay.protections.interlock = []
-        case .addressUnknown: relay.address = nil
         default: break
         }
     }
@@ -60,7 +59,7 @@ package enum PlantBug: String, CaseIterable, Sendable {
     package var property: PlantProperty {
         switch self {
         case .coilStatesIgnored, .steadyLinesIgnored, .minimumTimeEndsDemand, .minimumTimeTooLong: .noHarm
-        case .currentValuesLost, .timerNotRenewed, .addressUnknown: .noNeedlessSwitching
+        case .currentValuesLost, .timerNotRenewed, .storedValuesLost: .noNeedlessSwitching
         case .failedPollsIgnored: .trueTotals
         case .siteReadingsLost, .ruleStateLost, .factsNotSaved, .finishedWithoutDelivery, .deathsNotReported:
             .phoneIsRight
@@ -95,7 +94,7 @@ package enum PlantBug: String, CaseIterable, Sendable {
         case .refusalsIgnored: .heldPump
         case .tripsIgnored: .overload
         case .removalNotAnnounced: .removedRules
-        case .addressUnknown: .restartedGateway
+        case .storedValuesLost: .restartedGateway
         case .interlockLost: .greenhouse
         }
     }

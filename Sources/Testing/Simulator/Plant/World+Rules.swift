@@ -293,7 +293,7 @@ extension World {
 
     func snapshot(of gateway: SimulatedGateway) -> RingSnapshot {
         var snapshot = RingSnapshot()
-        guard let core = gateway.core else { return snapshot }
+        guard let core = gateway.core, plant?.bug != .storedValuesLost else { return snapshot }
         let hasSite = plant?.scenario.hasSite == true
         let copies = core.copiedLatest.all.filter {
             hasSite || gateway.process?.rules?.isCommon($0.reading.series) == true
