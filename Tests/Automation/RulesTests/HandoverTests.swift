@@ -110,7 +110,8 @@ import Testing
         let last = Observation(source: SiteSeries(reading.series), value: reading.value, time: rules.now)
         rules.run(1)
         interrupt(&rules) { rules in
-            var end = last.asEnd
+            var end = last
+            end.kind = .ended
             end.time = rules.now
             let bytes = RuleMessage.header(.readings, run: 7, now: rules.now) + RuleMessage.body(of: [end])
             rules.step(.message(bytes, from: "south"))

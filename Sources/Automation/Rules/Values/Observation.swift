@@ -76,7 +76,6 @@ struct Observation: Sendable {
     var isUsable: Bool { unendedValue?.number(comparedWith: []) != nil }
     /// The news that this undated value has held at its time.
     var dated: Observation { Observation(source: source, value: value, time: time + .milliseconds(1), kind: .repeated) }
-    var asEnd: Observation { Observation(source: source, value: value, time: time, kind: .ended) }
     /// The value as a number; `nil` for a text, and after its end.
     var number: Double? { unendedValue?.asNumber }
 }
