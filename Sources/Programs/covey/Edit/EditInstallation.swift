@@ -126,7 +126,7 @@ struct EditInstallation {
             throw Failure(
                 .unhealthy,
                 "nothing was changed, as these changes of the two parts depend on each other: "
-                    + "save them in two steps, or while the gateway is stopped")
+                    + "save them in two steps")
         }
         if !isForced, let local: GatewayConfiguration = edit.stored.local,
             let interruption: String = StoredSite(local).interruption(by: edit.merged)
