@@ -54,12 +54,13 @@ import Testing
         #expect(Set(read).subtracting(declared) == [])
     }
 
-    @Test(arguments: [("Config/covey.toml", 3), (released, 23)])
+    @Test(arguments: [("Config/covey.toml", 3), (released, 26)])
     func theExamplesAreValidAndTheirDefaultsCorrect(path: String, leastDefaults: Int) throws {
         let lines = try shipped(path).split(separator: "\n", omittingEmptySubsequences: false)
+        let defaults = lines.filter { $0.hasPrefix("#") && $0.contains("# default") }
+        #expect(defaults.count >= leastDefaults)
         // The released file has the earlier default of `max_age`.
-        let others = lines.filter { !($0.hasPrefix("#") && $0.contains("# default")) || $0.hasPrefix("#max_age") }
-        #expect(lines.count - others.count >= leastDefaults)
+        let others = lines.filter { !defaults.contains($0) || $0.hasPrefix("#max_age") }
         var whole = try loaded(uncommented(lines.joined(separator: "\n")))
         var bare = try loaded(uncommented(others.joined(separator: "\n")))
         whole.notes = []
