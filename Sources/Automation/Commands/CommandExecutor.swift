@@ -41,7 +41,7 @@ struct CommandExecutor: Sendable {
     /// The first read finishes a claim that a crash has left.
     private var phase = Phase.waiting(until: .zero)
     /// As last read or written.
-    private var stored: Claims = Claims(nil)
+    private var stored = Claims(nil)
     /// Ids that peers have announced, until they are stored.
     private var announced: [String] = []
     /// The last command that this run has claimed, or tried to.

@@ -173,9 +173,9 @@ struct CommandContext: Sendable {
     let name: String
     let run: UInt64
     var now = Duration.zero
-    /// The live ones.
+    /// The peers that are alive.
     var peers: [String] = []
-    /// Those that have missed an announcement. No command waits for them until they answer one.
+    /// The peers that have missed an announcement. No command waits for them until they answer one.
     var silentPeers: Set<String> = []
     var directives: [CommandMachine.Directive] = []
     var toSelf: [CommandMessage] = []

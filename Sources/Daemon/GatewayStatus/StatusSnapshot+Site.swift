@@ -18,7 +18,7 @@ extension AlarmDocument {
 /// The state of rules and notifiers.
 package struct MonitoringSnapshot: Sendable {
     package var notifierConditions: [Condition] = []
-    /// Those in the other boards' `covey.toml`, and the ones for an alarm that names none.
+    /// The notifiers in the other boards' `covey.toml`. An alarm without `notify` may use the `defaults` among them.
     package var notifiersOfPeers: (all: [String], defaults: [String]) = ([], [])
     let ruleConditions: [Condition]
     package var skippedReadings: UInt64

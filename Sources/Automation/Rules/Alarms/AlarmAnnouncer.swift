@@ -77,7 +77,8 @@ struct AlarmAnnouncer: Sendable {
         for entry in step.facts.set.entries {
             switch entry.content {
             case .alarm(var alarm) where alarm.key == old:
-                (alarm.key, alarm.source) = (key, source)
+                alarm.key = key
+                alarm.source = source
                 let id: FactSet.EntryID = step.replace(entry, with: .alarm(alarm))
                 if isServed { step.add(.confirmed(id)) }
                 if !isStored(alarm.metric) { store(alarm.metric, isActive: true, &step) }

@@ -35,7 +35,9 @@ extension RuleSet {
     ///
     /// - Parameter source: `nil` for the alarm that no series matches.
     func commonDuty(of rule: DutyID, for source: SiteSeries?) -> DutyID? {
-        isSite ? rule : source.flatMap { isCommon($0) ? sharedAlarmDuty(rule, $0.series.device) : nil }
+        if isSite { return rule }
+        guard let source, isCommon(source) else { return nil }
+        return sharedAlarmDuty(rule, source.series.device)
     }
 
     /// Returns a series of this gateway's table as peers get it; `nil` if they do not.

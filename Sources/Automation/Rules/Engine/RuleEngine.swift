@@ -27,7 +27,7 @@ package struct RuleEngine: Sendable {
     var observer = Observer()
     var interests = Interests()
     var values = CurrentValues()
-    private var questions: SensorQuestions = SensorQuestions()
+    private var questions = SensorQuestions()
     var alarms: AlarmMachine
     var derivation: DerivationMachine
     var relays = RelayMachine()

@@ -58,7 +58,11 @@ struct CurrentValues: Sendable {
                     if observation.isUsable { lastUsable = nil }
                 }
             } else if observation.time >= dated?.time ?? observation.time {
-                lastUsable = observation.isUsable ? nil : current.flatMap { $0.isUsable ? $0 : nil } ?? lastUsable
+                if observation.isUsable {
+                    lastUsable = nil
+                } else if let current, current.isUsable {
+                    lastUsable = current
+                }
                 dated = observation
                 confirmation = nil
             }

@@ -16,7 +16,7 @@ struct SensorQuestions: Sendable {
     /// Derived series may be inputs of others.
     private static let depthLimit: Int = 4
 
-    /// By `DEVICE/METRIC`, in ascending order.
+    /// The series on which relays depend, sorted by name so that the questions have a fixed order.
     private var needs: [Need] = []
 
     mutating func setRules(_ rules: RuleSet, now: Duration) {

@@ -2,14 +2,14 @@ import Model
 
 /// Whether the value of a series holds. Controls, protections and derived series act on nothing else.
 enum ValueState {
-    /// It has had no value of known age.
+    /// The series has had no value of known age.
     case none
-    /// Its sensor has a moment to answer, and relays stay as they are. It has the last value, if that is recent.
+    /// The sensor may still answer, and relays stay as they are. The case has the last value, if that is recent.
     case checking(Observation?)
-    /// Its sensor is offline, or its last value was unusable.
+    /// The sensor is offline, or its last value was unusable.
     case failed
     case current(Observation)
-    /// It is recent, but a change may have been missed. That can keep a relay as it is, but not switch it on.
+    /// The value is recent, but a change may have been missed. It can keep a relay as it is, but not switch it on.
     case uncertain(Value)
     case old
 }

@@ -48,7 +48,7 @@ actor RuleRunner {
     /// Of the configuration, and of the site's devices, the catalogue and the adjustments together, as the engine has
     /// them.
     private var defined: (edition: Int, names: Int)?
-    private var rules: RuleSet = RuleSet()
+    private var rules = RuleSet()
     private var sharedBrokers: Set<String> = []
     private var stateKeys: [String] = []
     private var relays: [Relay] = []

@@ -6,7 +6,7 @@ import TOMLConfiguration
 /// Which devices of one gateway are the site's. A reading does not say so itself, and any gateway may have to upload
 /// it.
 ///
-/// Its encoding is the byte 1 and eight lists of texts: `shared`, `local`, `board`, `formerBoard`, `formerSite`,
+/// The encoding is the byte 1 and eight lists of texts: `shared`, `local`, `board`, `formerBoard`, `formerSite`,
 /// `siteNames`, `notifiers`, `defaultNotifiers`. The last four may be missing.
 struct DeviceOwnership: Hashable, Sendable {
     /// The ids of the site file's elements whose devices are the site's, perhaps with `{device}`.
@@ -154,7 +154,8 @@ final class SiteNames: Sendable {
         let notifiers = configuration.monitoring.notifiers.filter {
             !configuration.siteElements.contains(ElementName("notify", $0.name))
         }
-        (ownership.notifiers, ownership.defaultNotifiers) = (Set(notifiers.map(\.name)), Set(notifiers.defaultNames))
+        ownership.notifiers = Set(notifiers.map(\.name))
+        ownership.defaultNotifiers = Set(notifiers.defaultNames)
         for device in configuration.devices where configuration.isOfSite(device) {
             if configuration.siteElements.contains(ElementName("device", device.id)) {
                 ownership.shared.insert(device.id)

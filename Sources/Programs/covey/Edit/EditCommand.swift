@@ -8,7 +8,7 @@ import Settings
 import TOMLConfiguration
 
 struct EditCommand: ParsableCommand {
-    static let configuration: CommandConfiguration = CommandConfiguration(
+    static let configuration = CommandConfiguration(
         commandName: "edit", abstract: "Change the configuration in an editor, then check and apply it.",
         discussion: """
             In a site, one text has this board's settings and those that all boards share, and each new entry goes \

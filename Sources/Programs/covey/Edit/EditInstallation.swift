@@ -16,7 +16,7 @@ struct EditInstallation {
     let dialog: Dialog
     var isForced: Bool = false
 
-    private let report: SetupReport = SetupReport()
+    private let report = SetupReport()
 
     /// Prints the faults of the text, each with its line, and throws if there are any.
     func check(_ text: String, named name: String, of stored: StoredConfiguration) throws -> ConfigurationEdit {
@@ -67,7 +67,7 @@ struct EditInstallation {
         }
         try StoredSite(edit.local).record(edit.site?.files ?? [:], from: edit.sources)
         for note in edit.notes + advice(after: edit) { try report.say(printable(note)) }
-        guard isRunning else { return try sayHowToStart(path) }
+        guard isRunning else { return try reportSavedWhileStopped(path) }
         try restart(for: waiting, path: path)
         let isChanged: Bool = edit.site != nil || edit.board != edit.stored.texts.board
         try report.say(isChanged ? "the changes are saved" : "the text is unchanged, and the gateway uses it")
@@ -93,18 +93,18 @@ struct EditInstallation {
 
     private func apply(_ site: SiteBundle, of edit: ConfigurationEdit) throws {
         let request: String = SiteBundle.request(path: Self.siteName, text: site.text, files: site.files)
-        func refusing() throws -> [String] {
+        func refusingGateways() throws -> [String] {
             try client.site().gateways.filter { $0.state == .alive && $0.fault != nil }.map(\.name)
         }
         let change = SiteChange(client: client)
-        let known: [String] = try refusing()
+        let known: [String] = try refusingGateways()
         do {
             // The edit has the notes about lines, with their places in its text.
             try change.post("/v1/site/apply" + (isForced ? "?force" : ""), body: request) {
                 !$0.hasPrefix(Self.siteName + ":")
             }
         } catch {
-            let new: [String] = ((try? refusing()) ?? []).filter { !known.contains($0) }
+            let new: [String] = ((try? refusingGateways()) ?? []).filter { !known.contains($0) }
             guard !isForced, !new.isEmpty,
                 try StoredConfiguration(path: edit.stored.path).version != edit.stored.version
             else { throw error }
@@ -155,7 +155,7 @@ struct EditInstallation {
             }
     }
 
-    private func sayHowToStart(_ path: String) throws {
+    private func reportSavedWhileStopped(_ path: String) throws {
         let hasStarted: Bool = (try? client.get("/v1/version")) != nil
         try report.say(
             "the changes are saved"

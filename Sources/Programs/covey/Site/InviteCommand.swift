@@ -10,7 +10,7 @@ import Settings
 import TOMLConfiguration
 
 struct InviteCommand: AsyncParsableCommand {
-    static let configuration: CommandConfiguration = CommandConfiguration(
+    static let configuration = CommandConfiguration(
         commandName: "invite", abstract: "Print a join token that adds a new board.",
         discussion: """
             A single board first becomes a site with the board's name. Pass the token to covey init --join on the new \

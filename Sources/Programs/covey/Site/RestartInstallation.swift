@@ -17,7 +17,7 @@ struct RestartInstallation {
     let siteText: [UInt8]
     let files: [String: [UInt8]]
 
-    private let report: SetupReport = SetupReport()
+    private let report = SetupReport()
 
     /// Stores the site file, so that the gateway's next start has both new files.
     ///

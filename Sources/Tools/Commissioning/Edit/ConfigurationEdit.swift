@@ -5,7 +5,7 @@ package import TOMLConfiguration
 
 /// An edit of a gateway's configuration that is sorted into its files and checked. It writes nothing.
 package struct ConfigurationEdit {
-    /// The way in which the gateway has a valid configuration with all of its entries at each step.
+    /// The order in which the files are installed, so that the gateway has all of its entries at each step.
     package enum Order: Sendable {
         case boardFirst
         case siteFirst
@@ -33,7 +33,7 @@ package struct ConfigurationEdit {
     package init(_ text: String, named name: String, of stored: StoredConfiguration, notifiersOfPeers: [String] = [])
         throws(ConfigurationErrors)
     {
-        func locating<Value>(in part: String, _ body: () throws(ConfigurationErrors) -> Value)
+        func withLinesOfDraft<Value>(in part: String, _ body: () throws(ConfigurationErrors) -> Value)
             throws(ConfigurationErrors) -> Value
         {
             do { return try body() } catch {
@@ -43,26 +43,27 @@ package struct ConfigurationEdit {
         let sorting = EntrySorting(
             try stored.texts.splitting(text, path: name), from: stored.texts, path: stored.path,
             siteFiles: stored.siteFiles, notifiersOfPeers: notifiersOfPeers)
-        try locating(in: sorting.conflicts.text) { () throws(ConfigurationErrors) in
+        try withLinesOfDraft(in: sorting.conflicts.text) { () throws(ConfigurationErrors) in
             let faults: [Diagnostic] = sorting.conflicts.faults
             if !faults.isEmpty { throw ConfigurationErrors(path: name, errors: faults) }
         }
         self.stored = stored
         board = sorting.texts.board
         notes = sorting.notes
-        let local: GatewayConfiguration = try locating(in: board) { () throws(ConfigurationErrors) in
+        let local: GatewayConfiguration = try withLinesOfDraft(in: board) { () throws(ConfigurationErrors) in
             try Self.load(sorting.texts.board, at: stored.path)
         }
-        (self.local, merged) = (local, local)
+        self.local = local
+        merged = local
         if let edited: String = sorting.texts.site, let version: String = stored.version {
             let marked: String = VersionLine.marking(edited, as: version)
             let renewed: [String: String] = SiteStore.open(of: local) { $0.renewedFiles(beside: local) }
             var places: [String: String] = sorting.attachments.sources
             for known in stored.siteFiles { places[known] = renewed[known] ?? Paths.keptAttachment }
-            let (bundle, checked) = try locating(in: marked) { () throws(ConfigurationErrors) in
+            let (bundle, checked) = try withLinesOfDraft(in: marked) { () throws(ConfigurationErrors) in
                 let bundle = try SiteBundle(
                     path: stored.path, known: stored.siteFiles, contents: marked, places: places)
-                return (bundle, try Self.merge(bundle, into: local, notifiersOfPeers: notifiersOfPeers))
+                return (bundle, try Self.check(bundle, beside: local, notifiersOfPeers: notifiersOfPeers))
             }
             merged = checked
             if edited != stored.texts.site || !bundle.files.isEmpty {
@@ -73,7 +74,7 @@ package struct ConfigurationEdit {
         } else {
             merged = SiteStore.resolution(of: local).configuration
         }
-        try locating(in: board) { [merged] () throws(ConfigurationErrors) in
+        try withLinesOfDraft(in: board) { [merged] () throws(ConfigurationErrors) in
             if let faults = ConfigurationErrors(path: stored.path, missing: merged.missingNames) { throw faults }
         }
         notes += unusedNotifiers.map {
@@ -112,7 +113,7 @@ package struct ConfigurationEdit {
         return local
     }
 
-    private static func merge(_ site: SiteBundle, into local: GatewayConfiguration, notifiersOfPeers: [String])
+    private static func check(_ site: SiteBundle, beside local: GatewayConfiguration, notifiersOfPeers: [String])
         throws(ConfigurationErrors) -> GatewayConfiguration
     {
         try StoredSite(local).check(site.text, files: site.files, path: site.path, notifiersOfPeers: notifiersOfPeers)
@@ -126,7 +127,7 @@ package struct ConfigurationEdit {
         let fitsOldSite: Bool = beside.refused.isEmpty && beside.configuration.missingNames.isEmpty
         if !changesBoard || !hasLeft.board && fitsOldSite { return .boardFirst }
         let withOldBoard: GatewayConfiguration? = stored.local.flatMap {
-            try? Self.merge(site, into: $0, notifiersOfPeers: notifiersOfPeers)
+            try? Self.check(site, beside: $0, notifiersOfPeers: notifiersOfPeers)
         }
         return !hasLeft.site && withOldBoard != nil ? .siteFirst : .bothAtRestart
     }

@@ -7,7 +7,7 @@ import Settings
 /// connection costs any of it.
 package struct Draft: ~Copyable {
     package let path: String
-    /// It has the text with which the draft began.
+    /// The path of the text with which the draft began.
     private let basePath: String
     private let lock: CInt
 

@@ -43,10 +43,10 @@ struct EntrySorting {
         attachments = Attachments(folder: nil, takenNames: siteFiles)
         before = Self.parts(of: stored, path: path)
         guard edited.site != nil else { return }
-        change { sorting, board, site in sorting.keepBrokers(&board, &site) }
-        change { sorting, board, site in sorting.place(&board, &site, siteFiles: siteFiles) }
-        change { sorting, board, site in sorting.completeNotifiers(&board, &site, ofPeers: notifiersOfPeers) }
-        change { sorting, board, site in
+        rewriteParts { sorting, board, site in sorting.keepBrokers(&board, &site) }
+        rewriteParts { sorting, board, site in sorting.place(&board, &site, siteFiles: siteFiles) }
+        rewriteParts { sorting, board, site in sorting.completeNotifiers(&board, &site, ofPeers: notifiersOfPeers) }
+        rewriteParts { sorting, board, site in
             sorting.nameFiles(in: &site)
             sorting.hasLeft = (
                 !sorting.before.board.entries.names.subtracting(board.entries.names).isDisjoint(
@@ -67,7 +67,7 @@ struct EntrySorting {
     }
 
     /// Each step reads the texts anew, as the one before has shifted their lines.
-    private mutating func change(_ step: (inout EntrySorting, inout Part, inout Part) -> Void) {
+    private mutating func rewriteParts(_ step: (inout EntrySorting, inout Part, inout Part) -> Void) {
         var (board, site) = Self.parts(of: texts, path: path)
         step(&self, &board, &site)
         texts = ConfigurationTexts(board: board.text.text, site: site.text.text)
@@ -167,12 +167,12 @@ struct EntrySorting {
     private mutating func completeNotifiers(_ board: inout Part, _ site: inout Part, ofPeers: [String]) {
         let known: Set<ElementName> = before.board.entries.names.union(before.site.entries.names)
         func complete(_ part: inout Part, from old: Part, beside others: [String]) {
-            let hadOthers: Bool = old.entries.defaultNotifiers.isEmpty
+            let hadNoNotifier: Bool = old.entries.defaultNotifiers.isEmpty
             for (entry, position) in part.tables {
                 guard let own: [String] = entry.defaultNotifiers, !own.isEmpty else { continue }
                 let added: [String] = others.filter {
                     !own.contains($0)
-                        && (hadOthers || !known.contains(entry.name) || !known.contains(ElementName("notify", $0)))
+                        && (hadNoNotifier || !known.contains(entry.name) || !known.contains(ElementName("notify", $0)))
                 }
                 guard !added.isEmpty else { continue }
                 part.text.tables[position].set("notify", to: TOMLText.array((own + added).map(TOMLText.quoted)))

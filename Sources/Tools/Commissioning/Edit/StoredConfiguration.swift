@@ -14,7 +14,7 @@ package struct StoredConfiguration {
     package let local: GatewayConfiguration?
     /// ``local`` with the site file.
     package let merged: GatewayConfiguration?
-    /// That of the site file.
+    /// The version of the site file; `nil` without one.
     package private(set) var version: String?
     /// The names of the files that travel with the site file.
     package private(set) var siteFiles: [String] = []

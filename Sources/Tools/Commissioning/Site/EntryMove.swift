@@ -202,8 +202,7 @@ package struct EntryMove {
             return file.text
         }
         guard changesFiles else { return }
-        (siteText, localText) = (
-            keep(in: siteText, after.site, beside: after.local), keep(in: localText, after.local, beside: after.site)
-        )
+        siteText = keep(in: siteText, after.site, beside: after.local)
+        localText = keep(in: localText, after.local, beside: after.site)
     }
 }

@@ -38,7 +38,7 @@ package struct SiteBoard {
         configuration = try Self.load(text, path)
     }
 
-    /// For a gateway that runs, and so keeps even the installed file.
+    /// Reads the file of a running gateway. It is kept even if it is as installed, because its devices are in use.
     package init(running path: String) throws {
         self.path = path
         file = SetupFile(path: path)

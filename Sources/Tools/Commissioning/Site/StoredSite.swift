@@ -34,7 +34,7 @@ package struct StoredSite {
         }
     }
 
-    /// That of `covey.toml` and the site file together.
+    /// The configuration that results from `covey.toml` and the site file together.
     package var configuration: GatewayConfiguration { SiteStore.resolution(of: local).configuration }
 
     /// Says why the site would stop working for a while with a new configuration; `nil` if it would not.

@@ -181,7 +181,7 @@ final class SiteFiles: Sendable {
         return .success((header.key, new.siteNotes.map { $0.text(path: path) } + change.notes + losses))
     }
 
-    /// Those of the version that the text names; none if that is unknown.
+    /// Returns the entries of the version on which the text is based; none if that version is unknown.
     private func entries(ofBaseOf text: [UInt8]) async -> Set<ElementName> {
         guard let name = VersionLine.version(in: String(decoding: text, as: UTF8.self)),
             let base = try? await version(named: name)
