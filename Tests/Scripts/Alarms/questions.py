@@ -35,7 +35,7 @@ def is_asked_again():
 broker.client.on_message = answer
 north = Gateway("north", broker.toml + """
     requires = "gx-c0ffee/tank/20/Level > 20"
-    max_age = "4 s"
+    max_age = "20 s"
     [[device]]
     id = "shed-{device}"
     driver = "mqtt"
@@ -51,7 +51,7 @@ north = Gateway("north", broker.toml + """
     series = "shed-air/AM2301.Temperature"
     on_below = 16
     off_above = 18
-    max_age = "4 s"
+    max_age = "20 s"
     """)
 until("the heater runs", lambda: switchings() == ["ON"])
 is_asked_again()
