@@ -295,7 +295,7 @@ package struct ConditionKind: Hashable, Sendable {
     package static let alarmWithoutNotifier = ConditionKind(
         "alarm-without-notifier", .warning, "There are notifiers, but an alarm reaches none of them.",
         remedy: "name one in `notify` of the [[alarm]], or write notify = []")
-    package static let nameMissing: ConditionKind = ConditionKind(
+    package static let nameMissing = ConditionKind(
         "name-missing", .warning,
         "An entry names a notifier, broker or bucket that neither file has. An entry without its broker does not run.",
         remedy: "correct the name, or add that entry again")
