@@ -40,6 +40,15 @@ import Testing
         #expect(rules.switchings == ["0 heater on", "25 heater off"] + (isOnChange ? [] : ["31 heater on"]))
     }
 
+    @Test func `a reading that a will has overtaken counts after the sensor's return`() {
+        var rules = heating()
+        will(&rules)
+        rules.store(rules.reading(25, age: .milliseconds(500)))
+        birth(&rules)
+        rules.run(2)
+        #expect(!rules.isOn)
+    }
+
     @Test func `unusable values do not extend the wait`() {
         var rules = heating()
         for _ in 0..<5 {

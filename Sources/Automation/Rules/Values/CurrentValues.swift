@@ -65,6 +65,9 @@ struct CurrentValues: Sendable {
                 }
                 dated = observation
                 confirmation = nil
+            } else if observation.isUsable, let last: Observation = lastUsable, observation.time > last.time {
+                // A last will overtakes the readings that wait for their commit.
+                lastUsable = observation
             }
         }
     }
