@@ -37,14 +37,15 @@ import Testing
     @Test func `missing and delivered readings follow the receipts, and are saved with the counted ones`() throws {
         var claim = UploadClaim()
         claim.record = DeliveryRecord(missing: holding(3, 5), delivered: holding(0, 3))
-        let golden: [UInt8] = [1, 2, 0, 0, 0, 0, 0, 1, 3, 2, 1, 0, 3]
+        claim.record?.past.sum = DeliverySum(end: Offset(3), known: 2, delivered: 1)
+        let golden: [UInt8] = [1, 2, 0, 0, 0, 0, 0, 1, 3, 2, 1, 0, 3, 3, 2, 1]
         #expect(claim.encode() == golden)
         #expect(try UploadClaim(bytes: golden) == claim)
 
         let record = DeliveryRecord(
             missing: holding(13, 15), delivered: holding(0, 13), counted: holding(14, 15),
-            past: DeliveryPast(end: Offset(9), revived: 2, uncounted: 3))
-        let saved: [UInt8] = [1, 13, 2, 1, 0, 13, 1, 14, 1, 9, 2, 3]
+            past: DeliveryPast(sum: DeliverySum(end: Offset(9), known: 8, delivered: 4), revived: 2, uncounted: 3))
+        let saved: [UInt8] = [1, 13, 2, 1, 0, 13, 1, 14, 1, 9, 8, 4, 2, 3]
         var reader = ByteReader(saved, 0..<saved.count)
         #expect(record.bytes == saved)
         #expect(try DeliveryRecord(from: &reader) == record)

@@ -17,7 +17,7 @@ struct DeliveryStateTests {
 
     @Test func `old ranges become numbers, so that the record stays small and the counts exact`() {
         var state = slowUplink(rounds: 100)
-        state.sumUpOldRanges(stored: OffsetRanges())
+        state.sumUpOldRanges(unsettled: OffsetRanges())
         #expect(max(state.delivered.ranges.count, state.counted.ranges.count) <= DeliveryRecord.ranges)
         #expect(state.past.revived + state.counted.intersection(state.delivered).readings == 200)
         let uncounted = state.owed.subtracting(state.delivered).subtracting(state.counted)
@@ -26,7 +26,29 @@ struct DeliveryStateTests {
 
     @Test func `a reading that a card still has is not summed up`() {
         var state = slowUplink(rounds: 100)
-        state.sumUpOldRanges(stored: OffsetRanges(offsets(200..<1000)))
-        #expect(state.past.end == Offset(206) && !state.delivered.contains(Offset(206)))
+        state.sumUpOldRanges(unsettled: OffsetRanges(offsets(200..<1000)))
+        #expect(state.past.sum.end == Offset(206) && !state.delivered.contains(Offset(206)))
+    }
+
+    @Test func `a loss that a restart reports again is not taken for delivered`() {
+        var state = slowUplink(rounds: 100)
+        state.sumUpOldRanges(unsettled: OffsetRanges())
+        let before = state.counted
+        state.addCounted(OffsetRanges(offsets(6..<9)), isOwed: true)
+        #expect(state.counted == before)
+    }
+
+    @Test func `a gateway that was away learns from one claim how many readings are lost`() throws {
+        var peer = slowUplink(rounds: 100)
+        peer.record = DeliveryRecord(missing: peer.owed.subtracting(peer.delivered))
+        var claim = UploadClaim()
+        claim.record = peer.claimed(unsettled: OffsetRanges())
+        let record = try #require(try UploadClaim(bytes: claim.encode()).record)
+
+        var state = DeliveryState()
+        state.addOwed(record.missing)
+        state.delivered = record.delivered
+        state.adopt(record.past.sum, unsettled: OffsetRanges())
+        #expect(state.past.uncounted + state.owed.subtracting(state.delivered).readings == 400)
     }
 }

@@ -84,4 +84,6 @@ struct SeedTests {
         ])
         expectPass(10_911_014, options)
     }
+
+    @Test func `a gateway that was away counts all that a lost board has evicted`() { expectPass(9_120_214) }
 }

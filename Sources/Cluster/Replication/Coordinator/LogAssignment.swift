@@ -9,6 +9,8 @@ struct PeerUploads: Sendable {
     /// Ranges that the sink has according to the claim, and those that neither the sink nor the gateway has.
     var delivered = OffsetRanges()
     var missing = OffsetRanges()
+    /// What the claim says about the readings before those ranges.
+    var sum: DeliverySum = DeliverySum()
     /// Receipts that have not been compared with the readings here.
     var receipts: [UploadReceipt] = []
     /// Merged receipts of the latest claims. See ``UploadReceipt/subtracting(_:)``.

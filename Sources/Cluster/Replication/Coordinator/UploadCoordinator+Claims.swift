@@ -52,7 +52,7 @@ extension UploadCoordinator {
         above.remove(below: claim.watermark)
         claim.completed = above.bounded(to: UploadClaim.maxCompletedRanges)
         claim.receipts = assignment.own.entries.map(\.receipt)
-        claim.record = assignment.delivery.claimed
+        claim.record = assignment.delivery.claimed(unsettled: unsettled(slot))
         claim.heartbeat = assignment.heartbeat
         claim.isWorking = assignment.isWorking
         if assignment.isWorking, let until = sinkWaits[assignment.key.sink], until > now {

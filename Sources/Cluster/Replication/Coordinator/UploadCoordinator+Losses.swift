@@ -35,7 +35,7 @@ extension UploadCoordinator {
         for index in assignments.indices where assignments[index].key.sink == sink {
             let log = assignments[index].key.log
             let state = assignments[index].delivery
-            guard !state.counted.isEmpty || !state.delivered.contains(state.owed) || state.past.end > .zero else {
+            guard !state.counted.isEmpty || !state.delivered.contains(state.owed) || state.past.sum.end > .zero else {
                 continue
             }
             var lost = missing(index)
@@ -47,7 +47,7 @@ extension UploadCoordinator {
             let ownEnd = ownEnd(log)
             lost.remove(below: ownEnd)
             correction.inherited += lost.subtracting(state.counted).readings
-            if ownEnd < state.past.end { correction.inherited += state.past.uncounted }
+            if ownEnd < state.past.sum.end { correction.inherited += state.past.uncounted }
         }
         return correction
     }
@@ -76,6 +76,15 @@ extension UploadCoordinator {
             .subtracting(logs[assignments[slot].key.log]?.holds ?? OffsetRanges())
     }
 
+    /// The readings that may still be uploaded: those on some card, and own ones that are evicted while they are sent.
+    func unsettled(_ slot: Int) -> OffsetRanges {
+        let assignment: LogAssignment = assignments[slot]
+        let isOwn: Bool = !assignment.delivery.counted.isEmpty
+        let open: OffsetRanges = isOwn ? assignment.delivery.owed.subtracting(assignment.completed) : OffsetRanges()
+        guard let log = logs[assignment.key.log] else { return open }
+        return log.peers.reduce(open.union(log.holds)) { $0.union($1.holds) }
+    }
+
     // MARK: Events
 
     /// See ``CoordinatorEvent/lost(_:_:_:isOwed:)``.
@@ -101,7 +110,7 @@ extension UploadCoordinator {
         assignments[slot].delivery.delivered.formUnion(record.delivered)
         assignments[slot].delivery.counted = record.counted
         assignments[slot].delivery.past = record.past
-        assignments[slot].delivery.delivered.insert(.zero..<record.past.end)
+        assignments[slot].delivery.delivered.insert(.zero..<record.past.sum.end)
         assignments[slot].delivery.overdue.formUnion(record.missing)
         assignments[slot].delivery.record = record
         scheduleClaim(slot, at: now.advanced(by: settings.provedDelay))
@@ -147,8 +156,11 @@ extension UploadCoordinator {
     /// Saves and publishes the record if it lacks something. It is not written again for each upload.
     private mutating func updateRecord(_ slot: Int, now: MonotonicInstant, _ out: inout [CoordinatorDirective]) {
         let key = assignments[slot].key
-        let stored = (logs[key.log]?.peers ?? []).map(\.holds) + [logs[key.log]?.holds ?? OffsetRanges()]
-        assignments[slot].delivery.sumUpOldRanges(stored: stored.reduce(OffsetRanges()) { $0.union($1) })
+        let unsettled: OffsetRanges = unsettled(slot)
+        for sum in assignments[slot].peers.map(\.sum).sorted(by: { $0.end < $1.end }) {
+            assignments[slot].delivery.adopt(sum, unsettled: unsettled)
+        }
+        assignments[slot].delivery.sumUpOldRanges(unsettled: unsettled)
         let state = assignments[slot].delivery
         guard ownSinks[key.sink] != nil || state.record != nil || !state.counted.isEmpty else { return }
         let new = DeliveryRecord(
@@ -156,7 +168,7 @@ extension UploadCoordinator {
             past: state.past)
         let needed = deliveredUnknownToPeers(slot).union(state.counted.intersection(state.delivered))
         let old = state.record ?? DeliveryRecord()
-        let isNeeded = !(new.missing.isEmpty && new.counted.isEmpty && needed.isEmpty) || new.past.end > .zero
+        let isNeeded = !(new.missing.isEmpty && new.counted.isEmpty && needed.isEmpty) || new.past.sum.end > .zero
         let isCurrent =
             old.missing == new.missing && old.counted == new.counted && old.past == new.past
             && old.delivered.contains(needed)

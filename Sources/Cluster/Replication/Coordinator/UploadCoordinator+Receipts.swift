@@ -42,6 +42,7 @@ extension UploadCoordinator {
             uploads.ranges = claim.ranges
             uploads.delivered = claim.delivered
             uploads.missing = claim.record?.missing ?? OffsetRanges()
+            uploads.sum = claim.record?.past.sum ?? DeliverySum()
             let isTrusted = uploads.wrongReceipts.count < settings.maxWrongReceipts
             uploads.receipts = isTrusted ? unproved.filter { !uploads.wrongReceipts.contains($0) } : []
             uploads.merged = merged

@@ -77,6 +77,7 @@ package struct UploadClaim: Hashable, Sendable {
 /// | per receipt: length and kind | varint, 2·(length - 1), plus 1 if refused |
 /// | per receipt: digest | 8 bytes |
 /// | with a record: missing and delivered ranges | see ``OffsetRanges``; at most 16 each |
+/// | with a record: the sum of older readings | see ``DeliverySum`` |
 /// | more | ignored: fields of later versions |
 extension UploadClaim {
     static let version: UInt8 = 1
@@ -124,6 +125,7 @@ extension UploadClaim {
         }
         record?.missing.append(to: &bytes, limit: Self.maxCompletedRanges)
         record?.delivered.append(to: &bytes, limit: Self.maxCompletedRanges)
+        record?.past.sum.append(to: &bytes)
         return bytes
     }
 
@@ -152,6 +154,7 @@ extension UploadClaim {
         guard flags & 2 != 0 else { return }
         record = DeliveryRecord(
             missing: try OffsetRanges(from: &reader, limit: Self.maxCompletedRanges),
-            delivered: try OffsetRanges(from: &reader, limit: Self.maxCompletedRanges))
+            delivered: try OffsetRanges(from: &reader, limit: Self.maxCompletedRanges),
+            past: DeliveryPast(sum: try DeliverySum(from: &reader)))
     }
 }
