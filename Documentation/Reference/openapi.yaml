@@ -1159,6 +1159,7 @@ components:
         name: { type: [string, 'null'] }
         role: { type: string, description: 'main, other or diagnostic' }
         max_hold_s: { type: [number, 'null'], description: 'Null if the interval of the readings decides' }
+        report_interval_s: { type: number, description: 'For Zigbee and for devices that declare their sleep' }
         label: { type: string, description: 'The plain name of the metric, for where name is null' }
         flag_words: { type: array, items: { type: string }, description: 'For false and for true' }
         display_unit: { type: string, description: 'If people read another unit, such as kWh for Wh' }

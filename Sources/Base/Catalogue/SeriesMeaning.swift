@@ -12,6 +12,8 @@ package struct SeriesMeaning: Hashable, Sendable {
     package let role: SeriesRole
     /// For how long a value holds without a further reading; `nil` leaves that to the rhythm of the readings.
     package let longestHold: Duration?
+    /// See ``SeriesTraits/reportInterval``.
+    package let reportInterval: Duration?
     /// The value at which a counter returns to zero, in ``unit``.
     package let rollover: Double?
     /// See ``SeriesTraits/isZeroReset``.
@@ -43,6 +45,7 @@ package struct SeriesMeaning: Hashable, Sendable {
         name = declared.name
         role = declared.role ?? guess.role ?? .other
         let isSentOnChange = declared.isSentOnChange ?? (kind == .held || kind == .state)
+        reportInterval = declared.reportInterval
         longestHold = declared.longestHold ?? (isSentOnChange ? Self.longestHoldOfChanges : nil)
         rollover = declared.rollover
         isZeroReset = kind == .netCounter && declared.isZeroReset == true

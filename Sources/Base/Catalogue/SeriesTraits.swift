@@ -58,6 +58,10 @@ package struct SeriesTraits: Hashable, Sendable {
     package var isSentOnChange: Bool?
     /// What the owner has written about its pauses. Decoders and `deadband` do not set it.
     package var habit: SeriesHabit?
+    /// The longest time between two reports with factory settings, for devices that save their battery.
+    package var reportInterval: Duration?
+    /// `true` if zigbee2mqtt forwards its values.
+    package var isBehindBridge: Bool?
 
     package static let nameBytes = 128
 
@@ -86,6 +90,8 @@ package struct SeriesTraits: Hashable, Sendable {
         traits.isZeroReset = kind == nil ? weaker.isZeroReset : isZeroReset
         traits.isSentOnChange = isSentOnChange ?? weaker.isSentOnChange
         traits.habit = habit ?? weaker.habit
+        traits.reportInterval = reportInterval ?? weaker.reportInterval
+        traits.isBehindBridge = isBehindBridge ?? weaker.isBehindBridge
         return traits
     }
 
@@ -98,6 +104,7 @@ package struct SeriesTraits: Hashable, Sendable {
             "role": role?.rawValue, "max_hold": longestHold.map { "\($0.nanoseconds / 1_000_000)" },
             "rollover": rollover.map { "\($0)" }, "on_change": isSentOnChange.map { "\($0)" },
             "habit": habit?.rawValue, "zero_is_reset": isZeroReset.map { "\($0)" },
+            "reports": reportInterval.map { "\($0.components.seconds)" }, "bridged": isBehindBridge.map { "\($0)" },
         ]
         return members.compactMap { key, value in value.map { "\(key)=\($0)" } }
     }
@@ -117,6 +124,8 @@ package struct SeriesTraits: Hashable, Sendable {
         isSentOnChange = members["on_change"].flatMap { Bool($0) }
         isZeroReset = members["zero_is_reset"].flatMap { Bool($0) }
         habit = members["habit"].flatMap(SeriesHabit.init)
+        isBehindBridge = members["bridged"].flatMap { Bool($0) }
+        reportInterval = members["reports"].flatMap { UInt32($0) }.map { .seconds($0) }
     }
 }
 

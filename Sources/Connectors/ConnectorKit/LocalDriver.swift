@@ -22,6 +22,8 @@ package protocol LocalPort: Sendable {
     func refused(_ rejection: Rejection) async
     /// Reports the state of the device's relay.
     func report(isOn: Bool)
+    /// Waits until `end`. Returns `true` earlier if a rule has asked for the values of the device.
+    func waitForQuestion(until end: MonotonicInstant) async throws -> Bool
     /// Stores values and counts rejections.
     ///
     /// - Parameters:
@@ -46,6 +48,11 @@ extension LocalPort {
     package func reached(_ hasReached: Bool) {}
 
     package func report(isOn: Bool) {}
+
+    package func waitForQuestion(until end: MonotonicInstant) async throws -> Bool {
+        try await clock.sleep(until: end)
+        return false
+    }
 
     package func refused(_ rejection: Rejection) async { log(rejection.detail) }
 
@@ -77,16 +84,29 @@ extension LocalPort {
     }
 
     /// Runs `body` now and then at this interval. Turns that were missed are skipped.
-    package func every(_ interval: Duration, _ body: () async throws -> Void) async throws {
+    ///
+    /// - Parameter answersQuestions: `true` adds a turn when a rule asks for the values. Those of a turn that has just
+    ///   ended may still be on their way, so they are the answer.
+    package func every(_ interval: Duration, answersQuestions: Bool = false, _ body: () async throws -> Void)
+        async throws
+    {
         var due = clock.now
         while true {
+            let isRegular: Bool = due <= clock.now
             try await body()
-            due = max(due.advanced(by: interval), clock.now)
+            if isRegular { due = max(due.advanced(by: interval), clock.now) }
+            let answersFrom: MonotonicInstant = clock.now.advanced(by: .seconds(2))
+            var isAsked: Bool = false
             repeat {
                 heartbeat()
                 try Task.checkCancellation()
-                try await clock.sleep(until: min(due, clock.now.advanced(by: .seconds(10))))
-            } while clock.now < due
+                let end: MonotonicInstant = min(due, clock.now.advanced(by: .seconds(10)))
+                if answersQuestions {
+                    isAsked = try await waitForQuestion(until: end) && clock.now >= answersFrom
+                } else {
+                    try await clock.sleep(until: end)
+                }
+            } while clock.now < due && !isAsked
         }
     }
 }

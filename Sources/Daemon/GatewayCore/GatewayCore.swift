@@ -73,6 +73,8 @@ package struct GatewayCore: Sendable {
     package internal(set) var copiedLatest = LatestTable()
     /// The values that have ended at this gateway.
     var ends = ValueEnds()
+    /// Those of earlier processes.
+    var earlierEnds: ValueEnds = ValueEnds()
     /// `nil` for a gateway alone.
     package internal(set) var cluster: Cluster?
     /// Increases whenever a member, its state, or a gossiped entry of a peer changes. Idle probes do not change it.

@@ -17,13 +17,13 @@ package final class BrokerRoute: Sendable, Equatable {
     package let kind: DecoderKind
     /// The announcement that the decoder was made from, if any.
     private let announced: DeviceCatalog.Feed?
-    private let decoding: DecoderSettings
+    let decoding: DecoderSettings
     private let descriptions: TopicDescriptions?
     fileprivate let source: EntryReader.Source
     /// `true` if a `describe` entry has the same announcements, which makes the route count as the file's last.
     fileprivate let comesLast: Bool
 
-    fileprivate init(
+    init(
         topic: TopicRoute, device: DeviceConfiguration, kind: DecoderKind, decoding: DecoderSettings,
         announced: DeviceCatalog.Feed? = nil, descriptions: TopicDescriptions? = nil, comesLast: Bool = false
     ) {
@@ -60,7 +60,7 @@ extension [BrokerRoute] {
     package func readers(of routing: TopicRouter.Routing, sparkplug: (DeviceID) -> (any Decoder)? = { _ in nil })
         -> [EntryReader]
     {
-        let targets = routing.targets + routing.furtherTargets
+        let targets = (routing.targets + routing.furtherTargets).filter { !self[$0.route].topic.isImplied }
         let ordered = targets.filter { !self[$0.route].comesLast } + targets.filter { self[$0.route].comesLast }
         return ordered.map { target in
             let route = self[target.route]

@@ -189,7 +189,7 @@ extension GatewayConfiguration {
     }
 
     /// Several elements may have one id, such as `{device}`. Nothing records which of them reads a device.
-    private func possibleReaders(of id: String) -> [DeviceConfiguration] {
+    package func possibleReaders(of id: String) -> [DeviceConfiguration] {
         let ids: [String] = elements(of: id).map(\.id)
         return devices.filter { ids.contains($0.id) }
     }

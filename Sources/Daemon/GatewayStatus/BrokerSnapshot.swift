@@ -19,6 +19,8 @@ package struct BrokerSnapshot: Sendable {
     package var isAway = false
     /// See `PublishStatus.eventsSkipped`.
     package var eventsSkipped: UInt64 = 0
+    /// The filters of wills and answers that the configuration does not name. Their refusal is no fault.
+    package var impliedFilters: Set<String> = []
 
     package init(
         _ name: String, _ link: LinkStatus, possibleDuplicates: Int, shared: SharedBrokerSnapshot?,
@@ -44,7 +46,7 @@ package struct BrokerSnapshot: Sendable {
 
     /// Those besides an ``outage``.
     func conditions(now: MonotonicInstant) -> [Condition] {
-        var conditions = link.refusedFilters.map {
+        var conditions = link.refusedFilters.filter { !impliedFilters.contains($0.filter) }.map {
             Condition(.subscriptionRefused, name, "broker \(name) refuses \($0.filter): \($0.reason)")
         }
         if let silence = silence(now: now) {

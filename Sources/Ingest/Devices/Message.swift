@@ -21,7 +21,28 @@ package struct Message: Sendable {
         Self.willPayloads.contains(payload) || payload == Self.shellyWill && topic.hasSuffix("/online")
     }
 
-    private static let willPayloads = ["offline", "Offline", #"{"state":"offline"}"#].map { Array($0.utf8) }
+    /// `true` if a device says that it is online, and `false` for its will; `nil` for any other message.
+    package var presence: Bool? {
+        guard isOnPresenceTopic else { return nil }
+        return hasWillPayload ? false : hasBirthPayload ? true : nil
+    }
+
+    package var hasBirthPayload: Bool {
+        Self.birthPayloads.contains(payload) || payload == Self.shellyBirth && topic.hasSuffix("/online")
+    }
+
+    var isOnPresenceTopic: Bool {
+        payload.count < 24 && Self.presenceLevels.contains { topic.utf8.reversed().starts(with: $0.utf8.reversed()) }
+    }
+
+    /// The last levels of the topics that have wills.
+    private static let presenceLevels: [String] = ["/LWT", "/online", "/availability", "/status"]
+    private static let birthPayloads: [[UInt8]] = ["online", "Online", #"{"state":"online"}"#, #"{"state": "online"}"#]
+        .map { Array($0.utf8) }
+    private static let shellyBirth: [UInt8] = Array("true".utf8)
+    private static let willPayloads = ["offline", "Offline", #"{"state":"offline"}"#, #"{"state": "offline"}"#].map {
+        Array($0.utf8)
+    }
     private static let shellyWill = Array("false".utf8)
 }
 
@@ -145,6 +166,12 @@ package struct Decoded: Hashable, Sendable {
     var refused: [String] = []
     /// `true` if the sender has announced that it sleeps between its readings.
     package var isOfSleeper = false
+    /// See ``SeriesTraits/isBehindBridge``.
+    package var isBehindBridge: Bool = false
+    /// `true` for the answer to a question. Its values are stored only if they have changed.
+    package var isAnswer: Bool = false
+    /// `true` if the device is gone under this name.
+    package var isWithdrawal: Bool = false
     /// The values that senders of this format send only when they change.
     package var sentOnChange: SentOnChange?
     /// The pattern of the objects that this message lists completely. One that it lacks is gone.

@@ -16,6 +16,9 @@ package enum PlantDevice: String, Hashable, Sendable {
     case pump2 = "pump-2"
     case compressor, defrost, drip, mist
 
+    // Those of the ``Nursery``.
+    case fan, valve
+
     /// Raw values are the roles of the drill's devices.
     package enum Link: String, Sendable {
         case tasmota, shelly, modbus, gpio
@@ -25,7 +28,7 @@ package enum PlantDevice: String, Hashable, Sendable {
 
     package var link: Link {
         switch self {
-        case .pump, .pump1, .pump2, .defrost, .drip: .tasmota
+        case .pump, .pump1, .pump2, .defrost, .drip, .fan, .valve: .tasmota
         case .compressor, .mist: .shelly
         case .heater, .meter: .modbus
         case .drain: .gpio
@@ -55,8 +58,14 @@ package struct Sensor: Hashable, Sendable {
     let step: Double
     package let qos: Int
     let habit: Habit
+    /// One of so many periodic readings is lost on the way; 0 for none.
+    let losesEvery: Int
 
-    init(_ name: String, interval: Duration, step: Double = .infinity, qos: Int = 0, habit: Habit = .periodic) {
+    init(
+        _ name: String, interval: Duration, step: Double = .infinity, qos: Int = 0, habit: Habit = .periodic,
+        losesEvery: Int = 0
+    ) {
+        self.losesEvery = losesEvery
         self.name = name
         self.interval = interval
         self.step = step
@@ -79,7 +88,9 @@ package struct Sensor: Hashable, Sendable {
     }
 
     package static func named(_ name: String) -> Sensor {
-        let all = Plant.sensors + [Plant.sump.sensor] + Yard.sensors + ExampleSite.allCases.flatMap(\.sensors)
+        let all =
+            Plant.sensors + [Plant.sump.sensor] + Yard.sensors + Nursery.controls.map(\.sensor)
+            + ExampleSite.allCases.flatMap(\.sensors)
         guard let sensor = all.first(where: { $0.name == name }) else { preconditionFailure("no plant has \(name)") }
         return sensor
     }

@@ -43,6 +43,7 @@ package struct Plant: Sendable {
     package let boards: Int
     package let example: ExampleSite?
     let yard: Yard?
+    package let networkDevices: [PlantDevice]
     /// It has the sump only if its first board has GPIO lines.
     package let allLoops: [Loop]
     package private(set) var now = Duration.zero
@@ -52,6 +53,8 @@ package struct Plant: Sendable {
     private let allSensors: [Sensor]
     private var values: [String: Double]
     private var lastSent: [String: (value: Double, at: Duration)] = [:]
+    /// The number of periodic readings of each sensor that loses some.
+    private var periods: [String: Int] = [:]
     private var switches: [PlantDevice: PlantRelay] = [:]
     private let startTime: Int
     /// The boards that run and reach the devices. They may lack their card or the time. A split site has none.
@@ -77,6 +80,7 @@ package struct Plant: Sendable {
         boards = scenario.boards
         example = scenario.example
         yard = scenario.yard
+        networkDevices = (example?.relays ?? PlantDevice.onNetwork) + scenario.nursery.map(\.relay)
         startTime = scenario.startTime
         capableBoards = Array(0..<boards)
         capableTimes = Array(repeating: Judge.reactionTime, count: boards)
@@ -89,13 +93,12 @@ package struct Plant: Sendable {
             ?? allLoops.map { ($0.sensor, ($0.limits.lowerBound + $0.limits.upperBound) / 2) }
             + Self.beds.map { ($0, 10) }
         if yard != nil { initial += Yard.sensors.map { ($0, 0) } }
+        initial += scenario.nursery.map { ($0.sensor, 0) }
         allSensors = initial.map(\.sensor)
         values = Dictionary(uniqueKeysWithValues: initial.map { ($0.sensor.name, $0.value) })
     }
 
     // MARK: State
-
-    package var networkDevices: [PlantDevice] { example?.relays ?? PlantDevice.onNetwork }
 
     package func value(of sensor: Sensor) -> Double { values[sensor.name] ?? 0 }
 
@@ -277,8 +280,15 @@ package struct Plant: Sendable {
         }
         for (sensor, value) in example?.values(after: elapsed.inSeconds, in: self) ?? [] { values[sensor.name] = value }
         let readings = allSensors.filter(isDue).map { (sensor: $0, value: (value(of: $0) * 100).rounded() / 100) }
-        for (sensor, value) in readings { lastSent[sensor.name] = (value, now) }
-        var output = Output(readings: readings)
+        var output = Output()
+        for (sensor, value) in readings {
+            let isPeriodic: Bool = lastSent.updateValue((value, now), forKey: sensor.name) != nil
+            if isPeriodic, sensor.losesEvery > 0 {
+                periods[sensor.name, default: 0] += 1
+                if periods[sensor.name, default: 0] % sensor.losesEvery == 1 { continue }
+            }
+            output.readings.append((sensor, value))
+        }
         if let yard {
             output.departures = Yard.sensors.filter { sensor in
                 sensor.isAwake(at: now - elapsed) && !sensor.isAwake(at: now) && yard.losesValue(of: sensor)

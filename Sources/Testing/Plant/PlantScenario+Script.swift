@@ -24,7 +24,7 @@ extension PlantScenario {
             "example = \(example.map { ".\($0)" } ?? "nil")", "alarmFile = .\(alarmFile)", "hasSite = \(hasSite)",
             "hasFactorySettings = \(hasFactorySettings)", "relayDelay = \(relayDelay)", "timeZone = \"\(timeZone)\"",
             "startDay = \(startDay)", "startTime = \(startTime)", "yard = \(yard.map { ".\($0)" } ?? "nil")",
-            "limitsMessages = \(limitsMessages)",
+            "limitsMessages = \(limitsMessages)", "hasNursery = \(hasNursery)",
         ]
     }
 }

@@ -16,6 +16,8 @@ package struct PlantScenario: Sendable {
     package var alarmFile = AlarmFile.site
     /// Further sensors and alarms. Only the simulator has them.
     package var yard: Yard?
+    /// Only the simulator has the ``Nursery``.
+    package var hasNursery: Bool = false
     /// `false` if the messages about faults are only counted. Overlapping faults need any number of true messages.
     package var limitsMessages: Bool = true
     /// `false` without `[site]`. Several boards then share a broker on another machine.
@@ -41,7 +43,9 @@ package struct PlantScenario: Sendable {
     package var hasExternalBroker: Bool { !hasSite && boards > 1 }
 
     /// Those on the network.
-    package var relays: [PlantDevice] { example?.relays ?? [.pump, .heater] }
+    package var relays: [PlantDevice] { (example?.relays ?? [.pump, .heater]) + nursery.map(\.relay) }
+
+    var nursery: [Nursery.Control] { hasNursery ? Nursery.controls : [] }
 
     /// Adds events at the present end.
     package mutating func add(_ new: PlantEvent...) { events += new.map { (length, $0) } }

@@ -13,6 +13,7 @@ struct PauseCheck {
         let series: Series
         /// `true` for a boolean, and for a number that is declared as sent on change.
         let isHeld: Bool
+        let reportInterval: Duration?
     }
 
     private typealias Point = (time: Int64, value: JSONValue?)
@@ -54,8 +55,9 @@ struct PauseCheck {
             stored = try client.json("/v1/catalogue").elements.compactMap(Self.storedSeries)
             try checkRelays(&findings)
             for alarm in configuration.monitoring.alarms {
+                guard let silence: Duration = alarm.silence else { continue }
                 let advice: PauseAdvice = try advice(for: "alarm \(alarm.name)", where: alarm.matches)
-                if let finding: Finding = advice.finding(silence: alarm.silence) { findings.append(finding) }
+                if let finding: Finding = advice.finding(silence: silence) { findings.append(finding) }
             }
         } catch {
             findings.append(Finding("rules", .warning, "not all rules were compared with the pauses of their sensors"))
@@ -64,24 +66,26 @@ struct PauseCheck {
     }
 
     private mutating func checkRelays(_ findings: inout [Finding]) throws {
-        var needs: [(rule: String, series: [String], maximumAge: Duration, effect: String)] = []
+        var needs: [(rule: String, series: [String], declaredAge: Duration?, effect: String)] = []
         for control in configuration.monitoring.controls {
             guard let series: String = control.series else { continue }
             let effect: String = "given \(control.devices.joined(separator: " and ")) the safe state"
-            needs.append(("control \(control.name)", [series], control.maximumAge, effect))
+            needs.append(("control \(control.name)", [series], control.declaredAge, effect))
         }
         for relay in configuration.relays {
             let series: [String] = relay.protections.requirements.map(\.series)
-            needs.append(("relay \(relay.device)", series, relay.protections.maximumAge, "stopped it"))
+            needs.append(("relay \(relay.device)", series, relay.protections.declaredAge, "stopped it"))
         }
         for derived in configuration.monitoring.derived {
-            needs.append(("derived \(derived.name)", derived.inputs, derived.maximumAge, "left that input out"))
+            needs.append(("derived \(derived.name)", derived.inputs, derived.declaredAge, "left that input out"))
         }
         for need in needs {
-            let advice: PauseAdvice = try advice(for: need.rule) { need.series.contains($0.description) }
-            if let finding = advice.finding(maximumAge: need.maximumAge, effect: need.effect) {
-                findings.append(finding)
-            }
+            // Without the key, each series has its own limit.
+            findings += try stored.filter { need.series.contains($0.series.description) }.compactMap { entry in
+                try advice(for: need.rule) { $0 == entry.series }.finding(
+                    maximumAge: need.declaredAge ?? RuleTiming.maximumAge(forReportsEvery: entry.reportInterval),
+                    effect: need.effect)
+            }.prefix(1)
         }
     }
 
@@ -90,7 +94,9 @@ struct PauseCheck {
             let metric: String = entry["metric"]?.string
         else { return nil }
         let isHeld: Bool = ["held", "state"].contains(entry["kind"]?.string)
-        return StoredSeries(series: Series(device: device, metric: metric), isHeld: isHeld)
+        return StoredSeries(
+            series: Series(device: device, metric: metric), isHeld: isHeld,
+            reportInterval: entry["report_interval_s"]?.integer.map { .seconds($0) })
     }
 
     private mutating func advice(for rule: String, where isWatched: (Series) -> Bool) throws -> PauseAdvice {
@@ -103,28 +109,26 @@ struct PauseCheck {
         return PauseAdvice(for: rule, sensors: sensors)
     }
 
-    /// Returns `nil` if the series has too few readings.
+    /// Returns `nil` if the stored readings show no usual pause.
     private func sensor(of entry: StoredSeries) throws -> PauseAdvice.Sensor? {
         let name: String = entry.series.description
         let elements: [DeviceConfiguration] = configuration.elements(of: entry.series.device.rawValue)
         // A line is read all the time, and a relay's state is Covey's own. Another board's devices are unknown here.
         let isUnknown: Bool = elements.isEmpty && entry.isHeld
-        if isUnknown || entry.series.metric == "switched" || elements.contains(where: { $0.gpio != nil }) {
-            return PauseAdvice.Sensor(name, pauses: .irregular, usualSilence: nil)
+        guard !isUnknown, entry.series.metric != "switched", elements.allSatisfy({ $0.gpio == nil }) else { return nil }
+        // The stored readings say nothing about the sensor if a `deadband` or `min_interval` drops some.
+        let hidesPauses: Bool =
+            entry.isHeld
+            ? elements.flatMap(\.rules).contains { $0.deadband != nil || $0.minimumInterval != nil }
+            : elements.contains { $0.rules.dropsReadings(ofStored: entry.series.metric) }
+        guard !hidesPauses else { return nil }
+        return try usualPause(of: entry.isHeld ? "\(entry.series.device)/*" : name, isOneSeries: !entry.isHeld).map {
+            PauseAdvice.Sensor(name, usualSilence: $0)
         }
-        if elements.contains(where: { $0.rules.dropsReadings(ofStored: entry.series.metric) }) {
-            return PauseAdvice.Sensor(name, pauses: .hidden, usualSilence: nil)
-        }
-        guard let own: PauseAdvice.Sensor.Pauses = try pauses(of: name, isOneSeries: true) else { return nil }
-        guard entry.isHeld else { return PauseAdvice.Sensor(name, pauses: own, usualSilence: own.usual) }
-        let hidesOthers: Bool = elements.flatMap(\.rules).contains { $0.deadband != nil || $0.minimumInterval != nil }
-        let ofDevice: Duration? =
-            hidesOthers ? nil : try pauses(of: "\(entry.series.device)/*", isOneSeries: false)?.usual
-        return PauseAdvice.Sensor(name, pauses: own, usualSilence: ofDevice)
     }
 
     /// - Parameter isOneSeries: `false` for the messages of a whole device. Their longest pauses count in any case.
-    private func pauses(of glob: String, isOneSeries: Bool) throws -> PauseAdvice.Sensor.Pauses? {
+    private func usualPause(of glob: String, isOneSeries: Bool) throws -> Duration? {
         let since: Int64 = (Int64(time(nil)) - Self.span.components.seconds) * 1000
         let points: [Point] = try points(of: [glob], [("since", "\(since)"), ("limit", "\(Self.readingLimit)")])
         let pairs: [(Point, Point)] = zip(points, points.dropFirst()).filter { $1.time > $0.time }
@@ -134,8 +138,9 @@ struct PauseCheck {
             try $0.count > median * 2 && !hasReadings(within: $0)
         }
         gaps.removeAll(where: downtimes.contains)
-        return PauseAdvice.Sensor.Pauses(
-            gaps.map { .milliseconds($0.count) }, repeatsValues: !isOneSeries || pairs.contains { $0.value == $1.value }
+        return PauseAdvice.usualPause(
+            among: gaps.map { .milliseconds($0.count) },
+            repeatsValues: !isOneSeries || pairs.contains { $0.value == $1.value }
         )
     }
 

@@ -173,14 +173,12 @@ import Testing
         #expect(rules.switchings == ["1 heater on", "10 heater off"])
     }
 
-    @Test func `stored values start no relay`() throws {
+    @Test func `recent stored values start a relay only after the wait`() throws {
         var rules = try heating(requires: "well/t > 20")
         rules.levels["heater"] = false
         rules.cutPower(for: 5)
         rules.run(20)
-        rules.run(20, at: 10)
-        rules.run(1, ["well": 30])
-        #expect(rules.switchings == ["1 heater on", "56 heater on"])
+        #expect(rules.switchings == ["1 heater on", "30 heater on"])
     }
 
     @Test func `a restart does not start an idle relay whose safe state is on`() throws {

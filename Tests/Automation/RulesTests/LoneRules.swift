@@ -161,13 +161,13 @@ struct LoneRules {
     }
 
     /// The owner has declared this of all series.
-    mutating func declare(_ habit: SeriesHabit) {
+    mutating func declare(_ habit: SeriesHabit) { declare { $0.habit = habit } }
+
+    mutating func declare(_ change: (inout SeriesTraits) -> Void) {
+        var traits = SeriesTraits()
+        change(&traits)
         var catalogue = Catalogue(gateway: name)
-        catalogue.configured = { _ in
-            var traits = SeriesTraits()
-            traits.habit = habit
-            return traits
-        }
+        catalogue.configured = { [traits] _ in traits }
         reload { $0.adopt(catalogue) }
     }
 
@@ -246,6 +246,14 @@ struct LoneRules {
             if let value { store(reading(value)) }
             step(.faultCheck(conditions))
             step(.tick)
+        }
+    }
+
+    /// Lets hours pass, in steps as long as they can be without seeming a suspension.
+    mutating func run(hours: Double, conditions: [Condition] = []) {
+        for count in 0..<Int(hours * 900) {
+            now += .seconds(4)
+            step(count.isMultiple(of: 4) ? .faultCheck(conditions) : .tick)
         }
     }
 

@@ -101,6 +101,16 @@ import Testing
         #expect(rules.switchings == ["0 heater on", "25 heater off"])
     }
 
+    @Test(arguments: [19.0, 25]) func `a board without its peers stops a relay early only for a limit`(value: Double) {
+        var rules = LoneRules(controls: [LoneRules.thermostat])
+        rules.wire(["heater": "plug"])
+        rules.losePeer()
+        rules.shareRelays()
+        rules.answer("heater", isOn: true)
+        rules.run(30, at: value)
+        #expect(rules.switchings.last == (value > 20 ? "1 heater off" : "15 heater off"))
+    }
+
     @Test func `a reminder has the present value`() {
         var rule = LoneRules.frost
         rule.repeatInterval = .seconds(60)

@@ -67,7 +67,8 @@ private struct WatchedDevice {
     func `a will ends all values, unless it is old`(kind: DecoderKind, topic: String, will: String) {
         var device = WatchedDevice(kind)
         #expect(device.reports(topic, will, retained: true).compactMap(\.end).isEmpty)
-        #expect(device.reports(topic, will, isQueued: true).isEmpty)
+        let queued = device.reports(topic, will, isQueued: true)
+        #expect(queued.count == 1 && queued[0].end == nil, "a change may have been missed")
         #expect(device.ends(topic, will) == ["*"])
     }
 

@@ -93,6 +93,6 @@ output = subprocess.run([program, "doctor", "--json", "north.toml"], cwd=folder,
 advice = {finding["check"]: finding for finding in json.loads(output)}
 assert advice["alarm frost"]["remedy"] == 'set silent = "6 h"', advice
 assert advice["control heating"]["remedy"].endswith('max_age = "4 h"'), advice
-assert "hides the pauses" in advice["alarm full"]["text"] and "alarm door" not in advice, advice
-assert {advice[check]["result"] for check in ["alarm frost", "control heating", "alarm full"]} == {"warning"}
+assert "alarm full" not in advice and "alarm door" not in advice, advice
+assert {advice[check]["result"] for check in ["alarm frost", "control heating"]} == {"warning"}
 print("passed")

@@ -129,7 +129,9 @@ class Shelly(Product):
     def receive(self, _topic, payload):
         request = json.loads(payload)
         result = {"id": 0, "output": self.is_on}
-        if request["method"] == "Switch.Set":
+        if request["method"] == "Shelly.GetStatus":
+            result = {"switch:0": result, "temperature:100": self.add_on(), "sys": {"uptime": self.periods}}
+        elif request["method"] == "Switch.Set":
             result = {"was_on": self.is_on}
             self.switch(request["params"]["on"])
             if self.is_on != result["was_on"]:

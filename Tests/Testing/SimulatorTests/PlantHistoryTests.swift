@@ -9,7 +9,7 @@ import Testing
         for seed in 1...UInt64(3) { #expect(PlantHistory.run(scenario, seed: seed).faults == [], "seed \(seed)") }
     }
 
-    @Test(arguments: [0, 1, 2, 3, 4, 5, 7, 20, 31] as [UInt64])
+    @Test(arguments: [0, 1, 2, 3, 4, 5, 7, 9, 19, 20, 31] as [UInt64])
     func `random faults keep all properties`(seed: UInt64) {
         let scenario = PlantHistory.scenario(seed: seed)
         #expect(PlantHistory.run(scenario, seed: seed).faults == [])

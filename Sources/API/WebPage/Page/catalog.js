@@ -174,10 +174,10 @@ const isPeriodic = reading => typeof reading.value === "number" && meanings.valu
  */
 function isOverdue(reading) {
   const usual = reading.interval_ms == null ? 6 * HOUR : 3 * reading.interval_ms + 30 * SECOND;
-  // Zigbee sensors report changes at once, and otherwise only about every hour.
-  const isZigbee = latest.value?.has(seriesKey({ device: reading.device, metric: "linkquality" }, reading.gateway));
+  // Sensors on a battery report changes at once, and otherwise seldom.
+  const declared = 3 * (meaningOf(reading)?.report_interval_s ?? 0) * SECOND;
   // Without a connection, nothing is known about later readings.
-  return isPeriodic(reading) && (model.lostAt || now()) - reading.t > Math.max(usual, isZigbee ? 3 * HOUR : 0);
+  return isPeriodic(reading) && (model.lostAt || now()) - reading.t > Math.max(usual, declared);
 }
 
 /**

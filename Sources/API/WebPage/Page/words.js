@@ -112,7 +112,7 @@ const REASONS = new Map(Object.entries({
   "missing-path": "value missing", "read-failed": "sensor reported a failure", "bad-name": "unusable name",
   "unknown-topic": "no device for this topic", "no-birth": "sender not announced yet", "retained": "old retained message",
   "deadband": "changed too little", "min-interval": "too soon after the last", "quota": "over the rate limit",
-  "credential": "looks like a password", "mailbox-full": "arrived too fast", "ring-full": "card full",
+  "repeated": "stored already", "credential": "looks like a password", "mailbox-full": "arrived too fast", "ring-full": "card full",
 }));
 
 /** @param {Counts} counts */

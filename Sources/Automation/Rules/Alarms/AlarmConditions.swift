@@ -36,7 +36,7 @@ struct AlarmConditions: Sendable {
     ///
     /// - Parameter age: For how long this gateway has had the rule.
     mutating func update(_ rule: AlarmRule, age: Duration, _ values: CurrentValues, _ step: Step) {
-        let when = Evaluation(rule.when, maximumAge: rule.maximumAge, for: nil, values, step)
+        let when = Evaluation(rule.when, declaredAge: rule.declaredAge, for: nil, values, step)
         isHiding = false
         if isDisarmed { armedAt = step.now }
         let wasUnknown = isUnknown
@@ -50,7 +50,7 @@ struct AlarmConditions: Sendable {
         }
         if isUnknown, !wasUnknown { gaps = gaps.suffix(Self.gapLimit - 1) + [step.now...step.now] }
         let wasTrue = isUnlessTrue
-        let unless = Evaluation(rule.unless, maximumAge: rule.maximumAge, for: nil, values, step)
+        let unless = Evaluation(rule.unless, declaredAge: rule.declaredAge, for: nil, values, step)
         isUnlessTrue = !rule.unless.isEmpty && unless.isTrue
         awaitsUnless =
             age < min(Self.reportTime, rule.longestSuppression) && unless.failed == nil

@@ -2,7 +2,7 @@ import Catalogue
 package import Model
 
 /// One `[[alarm]]`. Each series that matches has an alarm of its own.
-package struct AlarmRule: Hashable, Sendable {
+package struct AlarmRule: AgeLimited, Hashable, Sendable {
     /// Raw values are the words of the configuration.
     package enum Aggregate: String, Hashable, Sendable, CaseIterable {
         case mean, min, max
@@ -48,6 +48,8 @@ package struct AlarmRule: Hashable, Sendable {
     /// How long the value must be beyond a limit.
     package var hold = Duration.zero
     package var silence: Duration?
+    /// `true` with `silent = "off"`.
+    package var allowsSilence: Bool = false
     /// The length of the sliding window; `nil` if each value is compared by itself.
     package var window: Duration?
     package var aggregate = Aggregate.mean
@@ -65,7 +67,7 @@ package struct AlarmRule: Hashable, Sendable {
     package var escalation: [String] = []
     package var escalationDelay = Duration.seconds(900)
     /// An older reading is history.
-    package var maximumAge = RuleTiming.usualMaximumAge
+    package var declaredAge: Duration?
     /// `true` if a relay that ``command`` has switched is kept in that state.
     package var maintains = false
     /// Device, verb and argument; empty for none.
@@ -84,6 +86,12 @@ package struct AlarmRule: Hashable, Sendable {
 
     /// The keys of shared state that its limits are read from.
     package var limitKeys: [String] { [aboveKey, belowKey].compactMap(\.self) }
+
+    /// `true` if a sensor that stops is a fault, as `silent` says nothing else.
+    var expectsSigns: Bool { silence == nil && !allowsSilence }
+
+    /// `true` unless it names one series.
+    var hasPattern: Bool { series.pattern.contains(where: "*?".contains) }
 
     package var switchesDevice: Bool { !command.isEmpty || !clearCommand.isEmpty }
 

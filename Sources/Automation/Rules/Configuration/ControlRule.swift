@@ -2,7 +2,7 @@ import Duties
 import Model
 
 /// One `[[control]]`.
-package struct ControlRule: Hashable, Sendable {
+package struct ControlRule: AgeLimited, Hashable, Sendable {
     package struct Limits: Hashable, Sendable {
         package let on: Threshold
         package let off: Threshold
@@ -28,7 +28,7 @@ package struct ControlRule: Hashable, Sendable {
     package var limits: Limits?
     package var schedule: Schedule?
     /// An older reading counts as silence.
-    package var maximumAge = RuleTiming.usualMaximumAge
+    package var declaredAge: Duration?
     package var longestRun: Duration?
     /// The pause after the longest run.
     package var rest = Duration.zero

@@ -1,5 +1,5 @@
 /// One `[[derived]]`.
-package struct DerivedSeries: Hashable, Sendable {
+package struct DerivedSeries: AgeLimited, Hashable, Sendable {
     /// Raw values are the words of the configuration.
     package enum Function: String, Hashable, Sendable, CaseIterable {
         case sum
@@ -19,7 +19,7 @@ package struct DerivedSeries: Hashable, Sendable {
     package var inputs: [String]
     package var interval = Duration.seconds(10)
     /// An input that is older counts as unknown.
-    package var maximumAge = RuleTiming.usualMaximumAge
+    package var declaredAge: Duration?
 
     package init(name: String, function: Function, inputs: [String]) {
         self.name = name

@@ -1,5 +1,5 @@
 /// The keys of a `[[device]]` that protect the equipment at its relay.
-package struct Protections: Hashable, Sendable {
+package struct Protections: AgeLimited, Hashable, Sendable {
     package var minimumOn = Duration.zero
     package var minimumOff = Duration.zero
     /// The relays that must be off while this one is on.
@@ -14,7 +14,7 @@ package struct Protections: Hashable, Sendable {
     /// The pause after a failed proof or a trip; `nil` waits for a person.
     package var retryDelay: Duration? = .seconds(1200)
     /// An older value in a condition is unknown.
-    package var maximumAge = RuleTiming.usualMaximumAge
+    package var declaredAge: Duration?
     /// The device switches off by itself this long after the last `on`.
     package var deadManTimer: Duration?
 

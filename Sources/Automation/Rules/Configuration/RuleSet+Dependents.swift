@@ -82,10 +82,10 @@ extension RuleSet {
     var inputs: [String] { controls.compactMap(\.series) + derived.flatMap(\.rule.inputs) + comparisons.map(\.series) }
 
     /// The series of a device that energy totals read; empty once the device is retired.
-    func energyInputs(of device: String) -> [(series: String, maximumAge: Duration)] {
+    func energyInputs(of device: String) -> [(series: String, rule: DerivedSeries)] {
         guard let id = DeviceID(validating: device), !catalogue.retirements.contains(id) else { return [] }
         return derived.map(\.rule).filter { $0.function == .energy }.flatMap { rule in
-            rule.inputs.filter { $0.hasPrefix(device + "/") }.map { ($0, rule.maximumAge) }
+            rule.inputs.filter { $0.hasPrefix(device + "/") }.map { ($0, rule) }
         }
     }
 

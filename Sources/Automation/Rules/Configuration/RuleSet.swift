@@ -63,6 +63,8 @@ package struct RuleSet: Sendable {
     package var route: @Sendable (_ device: String) -> Route = { _ in .unknown }
     /// Returns the id of the zigbee2mqtt bridge that forwards the messages of a device; `nil` if there is none.
     package var bridge: @Sendable (_ device: String) -> String? = { _ in nil }
+    /// Returns `true` if the sensor of a series can answer a question.
+    package var canAsk: @Sendable (Series) -> Bool = { _ in false }
     /// `true` if the last processes have crashed. Waits after each start could then keep a relay on for ever.
     package var isInCrashLoop: Bool = false
     private(set) var catalogue = Catalogue(gateway: "")
@@ -96,13 +98,6 @@ package struct RuleSet: Sendable {
     }
 
     func traits(of source: SiteSeries) -> SeriesTraits { catalogue.traits(of: source.series, on: source.board) }
-
-    /// Nothing says whether a sensor repeats a state, so each counts as sent on change.
-    func isSentOnChange(_ value: Observation) -> Bool {
-        guard case .number = value.value else { return true }
-        let traits: SeriesTraits = traits(of: value.source)
-        return traits.isSentOnChange == true || traits.habit == .onChange
-    }
 
     func meaning(of source: SiteSeries) -> SeriesMeaning {
         catalogue.meaning(of: source.series, on: source.board).meaning

@@ -257,7 +257,9 @@ struct DerivationMachine: Sendable {
         let start = derivations[index].integratedUntil
         derivations[index].integratedUntil = max(start, time)
         guard rule.function == .energy, time > start, let inputs = inputs(of: rule, at: start, values) else { return }
-        let end = inputs.reduce(time) { min($0, $1.time + rule.maximumAge) }
+        let end = inputs.reduce(time) {
+            min($0, $1.time + values.maximumAge(of: $1.series.description, declared: rule.declaredAge))
+        }
         let kilowatts = inputs.reduce(0) {
             $0 + ($1.number ?? 0) / (UnitConversion(from: "kW", to: $1.series.unit)?.factor ?? 1000)
         }
@@ -300,16 +302,18 @@ struct DerivationMachine: Sendable {
     private func sources(of input: String, for rule: DerivedSeries, at time: Duration, _ values: CurrentValues)
         -> [Observation]
     {
-        values[input].compactMap { entry in
+        let maximumAge: Duration = values.maximumAge(of: input, declared: rule.declaredAge)
+        return values[input].compactMap { entry in
             // A total counts only what was measured.
-            if rule.function != .energy, entry.newest?.isUsable == false {
-                switch values.state(of: entry, maximumAge: rule.maximumAge, now: time) {
-                case .current(let last), .checking(let last?): if last.origin != .ring { return last }
+            if rule.function != .energy, entry.newest?.isUsable == false || entry.current == nil {
+                switch values.state(of: entry, maximumAge: maximumAge, now: time) {
+                case .current(let last): return last
+                case .checking(let last?): if last.origin != .ring { return last }
                 default: break
                 }
             }
             return rule.function.toleratesGaps ? entry.current : entry.newest
-        }.filter { time - $0.time <= rule.maximumAge }
+        }.filter { time - $0.time <= maximumAge }
     }
 
     private func firstInput(of index: Int, _ values: CurrentValues) -> Observation? {

@@ -17,6 +17,7 @@ extension RuleEngine {
     ///   - conditions: The conditions of all other parts of the gateway.
     ///   - hasLeftCluster: `true` if the devices were stopped on purpose, so that the problems of rules are no faults.
     mutating func checkFaults(beside conditions: [Condition], hasLeftCluster: Bool, _ step: inout Step) {
+        countSilences(step)
         let diagnosis: Diagnosis = diagnosis(step.rules, step.isolation, step.index)
         let armed: [AlarmRule] = alarms.armedRules(step)
         let problems: [RuleProblem] = hasLeftCluster ? [] : problems(step.index, includingUnrepaired: false)
@@ -30,8 +31,26 @@ extension RuleEngine {
         if let since: Duration = step.isolation.cutOffSince { found.append(.cutOff(step.name, for: step.now - since)) }
         faultRecorder.record(found, diagnosis, &step)
         alarms.pauseHolds(where: faultRecorder.unreachableSeries(step), now: step.now)
-        values.noteUnheard(at: step.now, where: faultRecorder.unheardSeries(step))
+        values.setUnheard(at: step.now, where: faultRecorder.unheardSeries(step))
         historyReader.quietSeries = diagnosis.quietSeries(among: armed)
+    }
+
+    private mutating func countSilences(_ step: Step) {
+        let watchers: [RuleSet.Alarm] = step.rules.alarms.filter { $0.rule.hasThreshold && $0.rule.expectsSigns }
+        let hasPattern: [DutyID: Bool] = Dictionary(watchers.map { ($0.duty, $0.rule.hasPattern) }) { $0 || $1 }
+        var looks: [SiteSeries: DeviceSilences.Look] = [:]
+        for entry in values.unsorted where !watchers.isEmpty {
+            guard let source: SiteSeries = entry.newest?.source, source.series.device != .derived else { continue }
+            let kinds: [Bool] = interests.match(source.series, step.rules).duties.compactMap { hasPattern[$0] }
+            guard !kinds.isEmpty, !step.isOfRelay(source.series) else { continue }
+            var look: DeviceSilences.Look = looks[source.wholeDevice] ?? DeviceSilences.Look()
+            look.heardAt = [look.heardAt, entry.health.usableAt, entry.health.loss?.rejectedAt].compactMap(\.self).max()
+            if entry.unheardSince != nil { look.canBeHeard = false }
+            if kinds.contains(true) { look.isUnderPattern = true }
+            looks[source.wholeDevice] = look
+        }
+        values.silences.update(looks, at: step.timestamp)
+        if !observer.isRecalling(now: step.now) { values.silences.endRestoring() }
     }
 
     /// Returns the faults among the conditions and the problems. The most severe come first, as in the status.

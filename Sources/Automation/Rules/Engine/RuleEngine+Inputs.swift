@@ -1,3 +1,4 @@
+import Catalogue
 import Duties
 import Model
 
@@ -77,6 +78,24 @@ extension RuleEngine {
                     }
                 noteOnline(returns)
                 sendToPeers(.returns, returns, &step)
+            case .withdrawn(let device, let timestamp):
+                observeAndForward(Swift.exchange(&observations, with: []), &step)
+                let ends: [Observation] = entries(of: device, step).compactMap(\.newest).map {
+                    Observation(source: $0.source, value: $0.value, time: timestamp.sinceBoot, kind: .ended)
+                }
+                withdraw(ends, &step)
+                sendToPeers(.withdrawals, ends, &step)
+            case .bridge(let device, let isOnline, let timestamp):
+                observeAndForward(Swift.exchange(&observations, with: []), &step)
+                for source in sources(of: device, step) where step.rules.traits(of: source).isBehindBridge == true {
+                    values.setBridge(of: source, isOnline: isOnline, at: timestamp.sinceBoot)
+                }
+            case .reconnected(let device, let timestamp):
+                for source in sources(of: device, step) { values.noteReconnection(of: source, at: timestamp.sinceBoot) }
+            case .kept(let device, let timestamp):
+                for source in sources(of: device, step) { values.noteKept(source, since: timestamp.sinceBoot) }
+            case .signOfLife(let device, let time):
+                values.silences.noteSign(of: device, at: step.timestamp.sinceBoot(at: time), now: step.now)
             }
         }
         observeAndForward(observations, &step)
@@ -92,6 +111,7 @@ extension RuleEngine {
             guard last.time < time, last.value != reading.value else { return }
         }
         doubt(reading.series.metric, of: reading.series.device, until: step.now, &step)
+        values.noteContradiction(of: source, at: time)
         let retained = Observation(source: source, value: reading.value, time: time, kind: .undated)
         alarms.observeRetained(retained, for: interests.match(reading.series, step.rules).duties, step)
     }
@@ -106,6 +126,10 @@ extension RuleEngine {
 
     private func entries(of device: DeviceID, _ step: Step) -> [CurrentValues.Entry] {
         values.entries(of: device, on: board(of: device, step))
+    }
+
+    private func sources(of device: DeviceID, _ step: Step) -> [SiteSeries] {
+        entries(of: device, step).compactMap(\.newest?.source)
     }
 
     /// Peers must know it too, as they may get the device's other topics.
@@ -166,9 +190,10 @@ extension RuleEngine {
         let oldest = step.now - rule.maximumAge
         let inherited: [String] = rule.inputs.filter { values.inheritedValue(of: $0, since: oldest) != nil }
         let usable = rule.inputs.count { input in
-            switch values.state(of: values[input].first, maximumAge: rule.maximumAge, now: step.now) {
-            case .current, .checking, .uncertain: true
-            case .none, .failed, .old: inherited.contains(input)
+            let maximumAge: Duration = values.maximumAge(of: input, declared: rule.declaredAge)
+            switch values.state(of: values[input].first, maximumAge: maximumAge, now: step.now) {
+            case .current, .checking, .uncertain: return true
+            case .none, .failed, .old: return inherited.contains(input)
             }
         }
         let mayResume = usable >= (rule.function.toleratesGaps ? 1 : rule.inputs.count)

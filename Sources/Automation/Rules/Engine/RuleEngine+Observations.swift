@@ -48,6 +48,14 @@ extension RuleEngine {
         return match
     }
 
+    /// Ends the values of a device that is gone. A series that only patterns match is forgotten, as nothing has failed.
+    mutating func withdraw(_ ends: [Observation], _ step: inout Step) {
+        for end in ends { observe(end, &step) }
+        let named: Set<String> = Set(step.rules.inputs + step.rules.alarms.map(\.rule.series.pattern))
+        let gone: Set<SiteSeries> = Set(ends.map(step.rules.inTable).map(\.source))
+        values.keepSeries { !gone.contains($0) || named.contains($0.series.description) }
+    }
+
     mutating func observeHistory(_ history: [Observation], _ step: Step) {
         for reading in history {
             alarms.observeHistory(reading, for: interests.match(reading.series, step.rules).duties, step)

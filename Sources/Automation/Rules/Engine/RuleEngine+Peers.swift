@@ -30,6 +30,10 @@ extension RuleEngine {
         case .returns(let returns): noteOnline(inTable(returns))
         case .history(let readings): observeHistory(received(readings), step)
         case .keptValues(let kept): setKeptValues(inTable(kept))
+        case .unbroken(let known):
+            for value in inTable(known) { values.noteUnbroken(value) }
+            hasNewValues = true
+        case .withdrawals(let ends): withdraw(received(ends), &step)
         }
 
         func received(_ all: [Observation]) -> [Observation] { all.compactMap { rules.received($0, from: peer) } }
@@ -42,7 +46,12 @@ extension RuleEngine {
             if reading.kind != .ended, reading.time > heardUntil + CurrentValues.tolerance {
                 derivation.dropGuesses(for: interests.match(reading.series, step.rules).duties, now: step.now)
             }
-            if values.isNews(step.rules.inTable(reading)) { observe(reading, &step) }
+            let entry: Observation = step.rules.inTable(reading)
+            guard values.isNews(entry) else { continue }
+            let isFirst: Bool = values[entry.source]?.current == nil
+            observe(reading, &step)
+            // The peer says next whether it may have missed a change since.
+            if isFirst { values.noteReconnection(of: entry.source, at: step.now) }
         }
     }
 
@@ -75,10 +84,11 @@ extension RuleEngine {
         let kept: [Observation] = dated.filter { $0.kind == .ended }.map {
             values[$0.source].flatMap { $0.health.loss?.rejectedAt == nil ? $0.lastUsable : nil } ?? $0
         }
+        let unbroken: [Observation] = dated.filter { $0.isUsable && values[$0.source]?.lostAt(after: $0.time) == nil }
         let table =
             messages(.guessedSleeps, of: sleeps, now: now)
             + messages(.currentValues, of: dated, now: now)
-            + messages(.keptValues, of: kept, now: now)
+            + messages(.keptValues, of: kept, now: now) + messages(.unbroken, of: unbroken, now: now)
         exchange.recordSent(bytes: table.reduce(state.count) { $0 + $1.count }, now: now)
         isStateTooLarge = state.count > RuleMessage.stateLimit
         var directives: [Directive] = []

@@ -30,11 +30,14 @@ extension RuleEngine {
     /// The state to write at a stop; `nil` if the disk has it.
     package func unsavedState(at timestamp: Timestamp) -> [UInt8]? {
         let isolation: Isolation = isolationDetector.isolation(at: timestamp.sinceBoot)
-        let running: SavedTimers = alarms.timers(of: name, isFinal: true, facts.index, isolation, at: timestamp)
+        let running: SavedTimers = runningTimers(isFinal: true, facts.index, isolation, at: timestamp)
         let hasTimers: Bool = !running.isEmpty || !timers.saved.isEmpty || shortestLimit != nil
         guard facts.revision != saving.durableRevision || hasTimers else { return nil }
         return stateForDisk(now: timestamp.sinceBoot, margin: .zero, timers: running)
     }
+
+    /// The devices that seem silent. Send ``RuleInput/signOfLife(_:_:)`` for them at least every ten minutes.
+    package var quietDevices: [SiteSeries] { values.silences.suspects }
 
     /// `true` while the rules read the copies of other gateways' logs.
     package func needsRing(at timestamp: Timestamp) -> Bool {

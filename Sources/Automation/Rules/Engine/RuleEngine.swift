@@ -79,6 +79,7 @@ package struct RuleEngine: Sendable {
         let restored: SavedTimers? = state == nil ? nil : try? SavedTimers(from: &reader)
         timers = (restored ?? SavedTimers(), nil)
         alarms = AlarmMachine(hasFacts: state != nil, timers: timers.saved)
+        values.silences = DeviceSilences(restoring: timers.saved.devices)
         derivation = DerivationMachine(totals: state?.totals ?? [])
         saving = SaveMachine(saved: saved, revision: facts.revision)
     }
@@ -135,7 +136,7 @@ package struct RuleEngine: Sendable {
     private mutating func resume(suspendedAt: Duration, hasPeers: Bool, now: Duration) {
         alarms.pauseHolds(where: { _ in true }, now: suspendedAt)
         alarms.pauseHolds(where: { _ in false }, now: now)
-        values.noteUnheard(at: now) { _ in true }
+        values.noteSuspension(until: now)
         // Otherwise a peer can tell what has happened meanwhile.
         guard !hasPeers else { return }
         derivation.skip(suspendedAt..<now, values)
@@ -206,9 +207,9 @@ package struct RuleEngine: Sendable {
         step.rules.readLimits(from: step.setpoints, after: old)
         step.formerDuties.formUnion(old.alarms.map(\.duty) + old.notifiers.map(\.duty))
         interests.setRules(new)
-        questions.setRules(new, now: step.now)
+        questions.noteNewRules()
         values.firstValuesDueAt = (startedAt ?? step.now) + (new.isInCrashLoop ? .zero : RuleTiming.answerTime)
-        values.isSentOnChange = { new.isSentOnChange($0) }
+        values.traits = { new.traits(of: $0) }
         let ring = includingSiblings(ring, new)
         observer.setRules(step.rules, now: step.now)
         step.devicesWithOwnSwitched = RelaySeries.devicesWithOwnMetric(in: ring, step)
@@ -233,10 +234,18 @@ package struct RuleEngine: Sendable {
         alarms.setLimits(step)
     }
 
+    /// - Parameter isFinal: `true` at a stop.
+    func runningTimers(isFinal: Bool, _ index: FactIndex, _ isolation: Isolation, at timestamp: Timestamp)
+        -> SavedTimers
+    {
+        var running: SavedTimers = alarms.timers(of: name, isFinal: isFinal, index, isolation, at: timestamp)
+        running.devices = values.silences.saved(isFinal: isFinal)
+        return running
+    }
+
     /// Takes the timers of the alarms for the next save, if they have changed enough.
     private mutating func takeTimers(_ step: Step) {
-        let running: SavedTimers = alarms.timers(
-            of: name, isFinal: false, step.index, step.isolation, at: step.timestamp)
+        let running: SavedTimers = runningTimers(isFinal: false, step.index, step.isolation, at: step.timestamp)
         guard !running.isSame(as: timers.saved) else { return }
         let length: Duration? = running.shortestLength.orEarlier(timers.saved.shortestLength)
         let pause: Duration = length.map { $0 / SavedTimers.savesPerLength } ?? SaveMachine.longestPause(limit: nil)

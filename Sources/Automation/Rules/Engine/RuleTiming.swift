@@ -29,6 +29,13 @@ package enum RuleTiming {
     static let answerTime: Duration = .seconds(15)
     /// The default of `max_age`. It outlasts one lost report of a Tasmota, which sends every five minutes.
     static let usualMaximumAge: Duration = .seconds(720)
+    /// A device that has sent nothing for this time has failed. It covers a daily report of the battery.
+    static let longestSilence: Duration = .seconds(25 * 3600)
+
+    /// The default of `max_age` for a sensor that reports this seldom. It also outlasts one lost report.
+    package static func maximumAge(forReportsEvery interval: Duration?) -> Duration {
+        interval.map { max(usualMaximumAge, $0 * 2 + .seconds(600)) } ?? usualMaximumAge
+    }
 
     // MARK: Relays
 

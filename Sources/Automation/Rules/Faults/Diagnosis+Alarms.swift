@@ -30,26 +30,34 @@ extension Diagnosis {
     /// Returns the series that have been quiet for too long for an alarm, and whose ``Rhythm`` only their stored
     /// readings can show.
     func quietSeries(among armed: [AlarmRule]) -> [SiteSeries] {
-        guard let shortestAge: Duration = armed.filter({ $0.silence == nil }).map(\.maximumAge).min() else { return [] }
+        guard let shortestAge: Duration = armed.filter(\.expectsSigns).map(\.maximumAge).min() else { return [] }
         return values.all { $0.health.needsStoredRhythm(after: shortestAge, now: now) }.compactMap { entry in
             guard let source: SiteSeries = entry.newest?.source else { return nil }
             return armed.contains { watches($0, source) && mayEstimate(entry, for: $0) } ? source : nil
         }
     }
 
-    /// The series that have lost their value, or whose regular readings have stopped.
-    var lostEntries: [CurrentValues.Entry] { values.all { $0.health.loss != nil || $0.health.hasStopped(now: now) } }
+    /// The series that have lost their value, whose regular readings have stopped, or whose device is silent.
+    var lostEntries: [CurrentValues.Entry] {
+        values.all { entry in
+            entry.health.loss != nil || entry.health.hasStopped(now: now)
+                || entry.newest.map { values.silences.isSilent($0.source, underPattern: false) } == true
+        }
+    }
 
     /// Returns the failures of the sensors that the alarm watches.
     func failures(blinding rule: AlarmRule, among lost: [CurrentValues.Entry]) -> [EquipmentFailure] {
         lost.flatMap { entry -> [EquipmentFailure] in
-            guard let source = entry.newest?.source, watches(rule, source), hasFailed(entry, of: source, for: rule)
-            else { return [] }
+            guard let source = entry.newest?.source, watches(rule, source) else { return [] }
+            let hasFailed: Bool = hasFailed(entry, of: source, for: rule)
+            let isSilent: Bool = rule.expectsSigns && values.silences.isSilent(source, underPattern: rule.hasPattern)
+            guard hasFailed || isSilent else { return [] }
             // A wide pattern may include texts beside the numbers that it is meant for.
             if entry.health.hasOnlyTexts, values.hasValues(where: rule.matches) { return [] }
             return failures(of: (source.series.description, rule.maximumAge), in: [entry]).map { found in
                 var failure: EquipmentFailure = found
-                failure.isEstimate = entry.health.loss == nil
+                failure.isEstimate = entry.health.loss == nil || !hasFailed
+                if !hasFailed { failure.initialDuration = max(failure.initialDuration, RuleTiming.longestSilence) }
                 return failure
             }
         }
@@ -73,7 +81,7 @@ extension Diagnosis {
 
     /// Returns `true` if nothing is declared about the pauses of the series, so that its ``Rhythm`` may report it.
     private func mayEstimate(_ entry: CurrentValues.Entry, for rule: AlarmRule) -> Bool {
-        guard rule.silence == nil, let last: Observation = entry.newest else { return false }
+        guard rule.expectsSigns, let last: Observation = entry.newest else { return false }
         guard rules.traits(of: last.source).habit == nil else { return false }
         // A battery level comes along with every change of another value, so its repetition proves no timer. An
         // alarm that names one series may watch the monitor of a battery bank, though.

@@ -12,7 +12,8 @@ extension Diagnosis {
         let answers: RelayAnswers? = relay(named: failure.name)?.knowledge.answers
         let lastSuccess: Duration? =
             switch failure.kind {
-            case .silent, .valueless, .erratic: lastUsableValue(after: failure)
+            case .silent: [lastUsableValue(after: failure), lastSign(after: failure)].compactMap(\.self).max()
+            case .valueless, .erratic: lastUsableValue(after: failure)
             case .unanswered: answers?.last
             case .stuckOff: answers?.lastOn
             case .stuckOn: answers?.lastOff
@@ -29,6 +30,14 @@ extension Diagnosis {
             let isCalm: Bool = health.loss == nil && !health.isErratic(now: now)
             return failure.kind != .erratic || isCalm
         }.compactMap(\.usableAt).max()
+    }
+
+    /// Returns when the device has last sent anything, if only its long silence was the failure.
+    private func lastSign(after failure: EquipmentFailure) -> Duration? {
+        guard failure.isEstimate, failure.initialDuration >= RuleTiming.longestSilence,
+            !values[failure.name].contains(where: { $0.health.hasStopped(now: now) })
+        else { return nil }
+        return SiteSeries(description: failure.name, board: failure.board).flatMap(values.silences.heardAt)
     }
 
     /// Returns `true` if the sensor has connected again after its last will, and may not have sent a value yet.

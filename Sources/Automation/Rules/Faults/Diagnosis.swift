@@ -54,19 +54,23 @@ package struct Diagnosis: Sendable {
         switch fault.kind {
         case .controlUnable:
             return rules.controls.filter { $0.name == fault.subject }.compactMap { rule in
-                rule.series.map { ($0, rule.maximumAge) }
+                rule.series.map { need($0, of: rule) }
             }
         case .alarmUnable:
             guard let rule: AlarmRule = alarm(of: fault) else { return [] }
-            return rule.when.map { ($0.series, rule.maximumAge) }
+            return rule.when.map { need($0.series, of: rule) }
         case .inputMissing:
             guard let rule: DerivedSeries = derivedRule(of: "\(DeviceID.derived)/\(fault.subject)") else { return [] }
-            return rule.inputs.map { ($0, rule.maximumAge) }
-        case .requirementUnknown: return protections.requirements.map { ($0.series, protections.maximumAge) }
-        case .relayUnproven: return protections.proof.map { ($0.series, protections.maximumAge) }
-        case .deviceUnreadable: return rules.energyInputs(of: fault.subject)
+            return rule.inputs.map { need($0, of: rule) }
+        case .requirementUnknown: return protections.requirements.map { need($0.series, of: protections) }
+        case .relayUnproven: return protections.proof.map { need($0.series, of: protections) }
+        case .deviceUnreadable: return rules.energyInputs(of: fault.subject).map { need($0, of: $1) }
         default: return []
         }
+    }
+
+    private func need(_ series: String, of rule: some AgeLimited) -> Need {
+        (series, values.maximumAge(of: series, declared: rule.declaredAge))
     }
 
     /// Returns the failures that leave a series without a value. A derived series leads to its inputs.
@@ -77,7 +81,11 @@ package struct Diagnosis: Sendable {
         let entries: [CurrentValues.Entry] = entries ?? values[need.series]
         guard entries.allSatisfy({ lacksValue($0, maximumAge: need.maximumAge) }) else { return [] }
         if let rule: DerivedSeries = derivedRule(of: need.series), depth < Self.depthLimit {
-            return rule.inputs.flatMap { failures(of: ($0, min(rule.maximumAge, need.maximumAge)), depth: depth + 1) }
+            return rule.inputs.map { self.need($0, of: rule) }.flatMap { input in
+                // A result is renewed while its inputs are current, unless the owner asks for more.
+                let isStricter: Bool = need.maximumAge < rule.maximumAge
+                return failures(of: (input.series, isStricter ? need.maximumAge : input.maximumAge), depth: depth + 1)
+            }
         }
         let health: SeriesHealth? = entries.first?.health
         let wasHeardSinceStart: Bool = health?.usableAt != nil || health?.loss != nil

@@ -81,6 +81,7 @@ enum RuleMessage {
     /// Raw values are part of the format.
     enum Kind: UInt8 {
         case readings, state, currentValues, doubts, guessedSleeps, rejections, returns, history, keptValues
+        case withdrawals, unbroken
     }
 
     case readings([Observation])
@@ -93,6 +94,9 @@ enum RuleMessage {
     case returns([Observation])
     case history([Observation])
     case keptValues([Observation])
+    case withdrawals([Observation])
+    /// The current values since which the sender has missed no change.
+    case unbroken([Observation])
 
     /// The most duties that a message may name. No gateway has so many rules.
     static let dutyLimit = 2048
@@ -157,6 +161,8 @@ enum RuleMessage {
             case .returns: .returns(readings)
             case .history: .history(readings)
             case .keptValues: .keptValues(readings)
+            case .withdrawals: .withdrawals(readings)
+            case .unbroken: .unbroken(readings)
             case .readings, .state: .readings(readings)
             }
     }

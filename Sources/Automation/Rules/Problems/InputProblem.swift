@@ -7,6 +7,8 @@ enum InputProblem: Equatable, Sendable {
     /// The last value is older than the rule's `max_age`.
     case silent(series: String, maximumAge: Duration)
     case noUsableValue(series: String)
+    /// The value is sent on change, and a change may have been missed.
+    case mayHaveChanged(series: String)
     /// Several boards have a series of that name.
     case ambiguous(series: String)
     /// The sensor is offline, and that is only guessed to be a sleep.
@@ -27,6 +29,7 @@ enum InputProblem: Equatable, Sendable {
         case .notSeenYet(let series): "\(series) has not been seen yet"
         case .silent(let series, let maximumAge): "\(series) is silent for \(maximumAge.text)"
         case .noUsableValue(let series): "\(series) has no usable value"
+        case .mayHaveChanged(let series): "\(series) may have changed unheard, and must report again"
         case .ambiguous(let series): "several boards have \(series)"
         case .mayBeAsleep(let series): "\(series) is offline; set `sleeps = true` if that sensor sleeps"
         case .noNetwork: "no peer and no sensor answers this board"

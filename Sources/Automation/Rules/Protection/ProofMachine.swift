@@ -82,7 +82,7 @@ struct ProofMachine: Sendable {
 
     private mutating func evaluate(_ relay: Relay, _ values: CurrentValues, _ step: Step) {
         evaluation = Evaluation(
-            relay.protections.proof, maximumAge: relay.protections.maximumAge, for: relay, values, step)
+            relay.protections.proof, declaredAge: relay.protections.declaredAge, for: relay, values, step)
     }
 
     /// Adds the time since the last step, and returns the result. The count ends once the relay is known to be off.

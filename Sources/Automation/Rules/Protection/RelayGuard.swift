@@ -53,7 +53,7 @@ struct RelayGuard: Sendable {
         let relay: Relay = known.relay
         let foundOnAt: Duration? = known.foundOnAt(now: step.now)
         requirements = Evaluation(
-            relay.protections.requirements, maximumAge: relay.protections.maximumAge, for: relay,
+            relay.protections.requirements, declaredAge: relay.protections.declaredAge, for: relay,
             isRunning: foundOnAt != nil || known.level == true, foundOnAt: foundOnAt, values, step)
         trips.step(known, &step)
         if let failedProof: StopCause = proof.step(known, values, &step) {
@@ -75,9 +75,10 @@ struct RelayGuard: Sendable {
         if let failedProof: RuleProblem = proof.problem(of: relay, step) { problems.insert(failedProof, at: 0) }
         guard let unknown: Evaluation.Unknown = requirements.unknown else { return problems }
         let isStillAwaited: Bool =
-            unknown.isUnseen
-            && step.awaitsFirstReading(
-                since: start, for: relay.protections.maximumAge, unless: .requirementUnknown, relay.device)
+            unknown.mayHaveChanged
+            || unknown.isUnseen
+                && step.awaitsFirstReading(
+                    since: start, for: relay.protections.maximumAge, unless: .requirementUnknown, relay.device)
         return isStillAwaited ? problems : problems + [RuleProblem(relay.device, .requirementUnknown(unknown))]
     }
 

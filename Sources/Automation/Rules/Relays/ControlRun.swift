@@ -49,6 +49,14 @@ struct ControlRun {
 
     var awaitsReport: Bool { count == .awaitingReport }
 
+    /// `true` if the present values do not tell the state, so that it matters whether there is a run.
+    var dependsOnPast: Bool {
+        switch verdict {
+        case .betweenLimits, .keptValue, .awaitingInput: phase?.state != .resting && !isOverrunUnproven
+        default: false
+        }
+    }
+
     /// - Parameter entries: Those of this control. There are several after a partition.
     init(
         _ rule: ControlRule, of relay: Relay, at position: RelayPosition, verdict: Controller.Verdict,

@@ -59,19 +59,26 @@ struct Controller: Sendable {
         guard sign * on <= sign * off else { return .noInput(.limitsReversed) }
         let foundOnAt: Duration? = if case .running(let time) = past { time } else { nil }
         let input = Input(
-            series, limits: [on, off], maximumAge: rule.maximumAge, for: relay, foundOnAt: foundOnAt, values, step)
+            series, limits: [on, off], declaredAge: rule.declaredAge, for: relay, foundOnAt: foundOnAt, values, step)
         switch (past, input.grace) {
         case (.running, let grace?) where grace.permits({ sign * $0 <= sign * off }): return .keptValue
         case (.idle, .uncertain(let value)) where sign * value >= sign * on: return .keptValue
         case (.idle(isKnownOff: true), .wait): return .keptValue
         default: break
         }
+        let maximumAge: Duration = values.maximumAge(of: series, declared: rule.declaredAge)
         switch input.content {
         case .unusable(let problem) where input.isWaiting: return .awaitingInput(problem)
-        case .unseen
-        where step.awaitsFirstReading(since: since, for: rule.maximumAge, unless: .controlUnable, rule.name):
+        case .unusable(.mayHaveChanged):
+            // It is a fault only if the value would have taken the relay out of its safe state.
+            let isSafeOn: Bool = rule.safeLevel ?? relay.safeLevel
+            let asksForOther: Bool =
+                input.grace?.permits { isSafeOn ? sign * $0 > sign * off : sign * $0 < sign * on } == true
+            let problem: InputProblem = .mayHaveChanged(series: series)
+            return asksForOther && step.now >= values.firstValuesDueAt ? .noInput(problem) : .awaitingInput(problem)
+        case .unseen where step.awaitsFirstReading(since: since, for: maximumAge, unless: .controlUnable, rule.name):
             return .awaitingInput(.notSeenYet(series: series))
-        case .unseen: return .noInput(.silent(series: series, maximumAge: rule.maximumAge))
+        case .unseen: return .noInput(.silent(series: series, maximumAge: maximumAge))
         case .unusable(let problem): return .noInput(problem)
         case .value(let value, let time):
             if sign * value < sign * on { return .start(time) }

@@ -45,6 +45,7 @@ struct RelayGate {
         // An `off` would hide that the device has begun a new day while it was out of reach.
         case .protection(.trip(TripKind.energyLimitCause, _)) where known.level == nil: return .afterQuestion
         case _ where decision.isForced: return .open
+        case .rule where requests.awaitsRunOfPeer: return nil
         default: break
         }
         let bases: [Wish.Basis] = requests.supporters(of: decision).map(\.basis)

@@ -15,17 +15,17 @@ extension RelayMachine {
     /// Returns when the next value of a control, a protection or a derived series becomes too old.
     private static func nextExpiry(among values: CurrentValues, _ step: Step) -> Duration? {
         var earliest: Duration?
-        func add(_ series: String, maximumAge: Duration) {
-            earliest = earliest.orEarlier(values.nextExpiry(of: series, maximumAge: maximumAge, now: step.now))
+        func add(_ series: String, declaredAge: Duration?) {
+            earliest = earliest.orEarlier(values.nextExpiry(of: series, declaredAge: declaredAge, now: step.now))
         }
         for control in step.rules.controls {
-            if let series: String = control.series { add(series, maximumAge: control.maximumAge) }
+            if let series: String = control.series { add(series, declaredAge: control.declaredAge) }
         }
         for protections in step.rules.relays.map(\.protections) {
-            for comparison in protections.comparisons { add(comparison.series, maximumAge: protections.maximumAge) }
+            for comparison in protections.comparisons { add(comparison.series, declaredAge: protections.declaredAge) }
         }
         for (_, rule) in step.rules.derived {
-            for input in rule.inputs { add(input, maximumAge: rule.maximumAge) }
+            for input in rule.inputs { add(input, declaredAge: rule.declaredAge) }
         }
         return earliest
     }

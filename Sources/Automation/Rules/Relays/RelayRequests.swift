@@ -4,12 +4,11 @@ import Model
 /// What protections, people and rules ask of one relay in one step. It gathers the facts for a ``RelayDecision``, and
 /// afterwards records what that means for each request.
 struct RelayRequests {
-    /// The `max_age` that is assumed for an alarm whose rule only another gateway has.
-    private static let defaultMaximumAge = AlarmRule(name: "", series: "").maximumAge
-
     let facts: RelayDecision.Facts
     /// The runs of the controls whose turn the relay has.
     let runs: [ControlRun]
+    /// `true` if its controls should wait for peers that are late after a start. One of them may have a run.
+    let awaitsRunOfPeer: Bool
     private let relay: Relay
     private let hasControl: Bool
     private let override: FactSet.EntryID?
@@ -30,6 +29,10 @@ struct RelayRequests {
         self.releases = releases.map(\.entry)
         runs = controls.filter { $0.relay.device == relay.device }
         hasControl = !controls.isEmpty
+        let lacksPeers: Bool = step.duties.presentPeers.isEmpty && !step.duties.knownPeers.isEmpty
+        awaitsRunOfPeer =
+            relay.isShared && lacksPeers && step.now < values.firstValuesDueAt && !runs.isEmpty
+            && runs.allSatisfy(\.dependsOnPast)
         claims = Demands.claims(on: relay, step)
         facts = RelayDecision.Facts(
             safeLevel: relay.safeLevel, stop: managed.stopCause(beside: partners, step),
@@ -49,9 +52,12 @@ struct RelayRequests {
             if demand.isOn != relay.safeLevel, step.isBlind(relay, to: source) {
                 return Wish(isOn: relay.safeLevel, source: .blindAlarm(demand.source), basis: .noInput)
             }
-            let age = step.rules.alarms.first { $0.duty == alarm.key.duty }?.rule.maximumAge ?? defaultMaximumAge
+            // Only another gateway may have the rule.
+            let declared: Duration? = step.rules.alarms.first { $0.duty == alarm.key.duty }?.rule.declaredAge
+            let age: Duration = values.maximumAge(of: source.series.description, declared: declared)
             switch values.state(of: values[source], maximumAge: age, now: step.now) {
             case .current: basis = .alarmValue
+            case .uncertain where values[source]?.current?.isUsable == true: basis = .alarmValue
             // The cause of the alarm may have ended while the gateway was stopped.
             case .checking(nil), .uncertain: if demand.isOn, step.now < values.firstValuesDueAt { basis = .keptValue }
             case .checking: basis = .alarmValue

@@ -1,3 +1,4 @@
+import Catalogue
 import Model
 
 /// The newest value of each series that a rule of any gateway reads, whichever gateway has stored it. Controls and
@@ -15,6 +16,16 @@ struct CurrentValues: Sendable {
         fileprivate(set) var lastUsable: Observation?
         /// The time until which a change of the value may have been lost.
         fileprivate(set) var doubtedAt: Duration?
+        /// When this gateway has last begun to listen again, unless a peer is known to have listened meanwhile.
+        fileprivate(set) var reconnectedAt: Duration?
+        /// The time since which the broker is known to have kept all messages, so that neither that reconnection nor
+        /// the start has lost any.
+        fileprivate var keptSince: Duration?
+        /// When a broker has retained another value.
+        fileprivate(set) var contradictedAt: Duration?
+        /// Since when no gateway can hear the series; `nil` if one can.
+        fileprivate(set) var unheardSince: Duration?
+        fileprivate var hasLostBridge: Bool = false
         /// The value that a broker retains, and when that was seen.
         fileprivate var retained: (value: Value, at: Duration)?
         fileprivate(set) var health = SeriesHealth()
@@ -26,12 +37,19 @@ struct CurrentValues: Sendable {
             // A meter that is no longer idle soon says so, and a total must not wait for one that is.
             if newest.value == .number(0), ["W", "kW"].contains(newest.series.unit) { return newest }
             let retainedAt = retained.flatMap { $0.value == newest.value ? $0.at : nil }
-            guard let time = [newest.origin == .ring ? nil : newest.time, retainedAt].compactMap(\.self).max() else {
-                return nil
-            }
-            let isAfterLastDoubt: Bool = doubtedAt.map { $0 < time } ?? true
-            return isAfterLastDoubt ? newest : nil
+            let isKnown: Bool = newest.origin != .ring || newest.hasKnownAge && isKept(after: newest.time)
+            guard let time = [isKnown ? newest.time : nil, retainedAt].compactMap(\.self).max() else { return nil }
+            return lostAt(after: time) == nil ? newest : nil
         }
+
+        /// Returns the last time at which a change after `time` may have been lost; `nil` if none was.
+        func lostAt(after time: Duration) -> Duration? {
+            [doubtedAt, unheardSince, isKept(after: time) ? nil : reconnectedAt].compactMap(\.self).max().flatMap {
+                $0 >= time ? $0 : nil
+            }
+        }
+
+        private func isKept(after time: Duration) -> Bool { keptSince.map { $0 <= time } ?? false }
 
         /// The dated value, with the last time at which it was known to hold.
         var current: Observation? { confirmation ?? dated }
@@ -47,6 +65,9 @@ struct CurrentValues: Sendable {
 
         fileprivate mutating func observe(_ observation: Observation) {
             health.observe(observation, after: current?.value)
+            if let since: Duration = unheardSince, observation.isUsable, observation.time > since {
+                (unheardSince, hasLostBridge) = (nil, false)
+            }
             if observation.kind == .undated {
                 if observation.time >= undated?.time ?? observation.time { undated = observation }
             } else if observation.kind.isConfirmation {
@@ -92,7 +113,10 @@ struct CurrentValues: Sendable {
 
     /// The end of the wait after the start.
     var firstValuesDueAt: Duration = .zero
-    var isSentOnChange: @Sendable (Observation) -> Bool = { _ in false }
+    var traits: @Sendable (SiteSeries) -> SeriesTraits = { _ in SeriesTraits() }
+    var silences: DeviceSilences = DeviceSilences()
+
+    var count: Int { entries.count }
 
     subscript(name: String) -> [Entry] { entries[name] ?? [] }
 
@@ -122,6 +146,9 @@ struct CurrentValues: Sendable {
     /// The series that have had a reading, in any order.
     var heardSeries: [Series] { entries.values.flatMap { $0.compactMap { $0.newest?.series } } }
 
+    /// All entries, in any order.
+    var unsorted: some Sequence<Entry> { entries.values.joined() }
+
     func all(where isIncluded: (Entry) -> Bool) -> [Entry] {
         entries.filter { $0.value.contains(where: isIncluded) }.sorted { $0.key < $1.key }.flatMap(\.value).filter(
             isIncluded)
@@ -132,8 +159,9 @@ struct CurrentValues: Sendable {
         entries.values.joined().contains { !$0.health.hasOnlyTexts && $0.newest.map { isMeant($0.series) } == true }
     }
 
-    /// Returns the next time at which a value of the series becomes older than `maximumAge`; `nil` if none will.
-    func nextExpiry(of name: String, maximumAge: Duration, now: Duration) -> Duration? {
+    /// Returns the next time at which a value of the series becomes too old; `nil` if none will.
+    func nextExpiry(of name: String, declaredAge: Duration?, now: Duration) -> Duration? {
+        let maximumAge: Duration = maximumAge(of: name, declared: declaredAge)
         let usable: [Observation?] = self[name].flatMap { [$0.current, $0.undated, $0.lastUsable] } + [inherited[name]]
         return usable.compactMap { $0.map { $0.time + maximumAge } }.filter { $0 >= now }.min()
     }
@@ -181,11 +209,51 @@ struct CurrentValues: Sendable {
         change(source) { $0.health.noteUnheard(at: time) }
     }
 
-    /// Records that no gateway can hear the series that pass this test.
-    mutating func noteUnheard(at time: Duration, where isUnheard: (SiteSeries) -> Bool) {
-        for source in entries.values.joined().compactMap(\.newest?.source) where isUnheard(source) {
-            noteUnheard(source, at: time)
+    /// Records that this process could hear nothing until then.
+    mutating func noteSuspension(until time: Duration) {
+        for source in entries.values.joined().compactMap(\.newest?.source) { noteUnheard(source, at: time) }
+    }
+
+    /// Records which series no gateway can hear. Call it at each fault check.
+    mutating func setUnheard(at time: Duration, where isUnheard: (SiteSeries) -> Bool) {
+        for entry in entries.values.joined() {
+            guard let source: SiteSeries = entry.newest?.source else { continue }
+            if entry.hasLostBridge || isUnheard(source) {
+                change(source) { entry in
+                    entry.health.noteUnheard(at: time)
+                    // The outage has begun after the last check, and after the last value.
+                    let start: Duration = max(time - RuleTiming.faultCheckInterval, entry.newest?.time ?? .zero)
+                    entry.unheardSince = entry.unheardSince ?? start
+                }
+            } else if entry.unheardSince != nil {
+                change(source) { $0.unheardSince = nil }
+            }
         }
+    }
+
+    /// Records that the bridge of a series has stopped or started. It has missed the changes in between.
+    mutating func setBridge(of source: SiteSeries, isOnline: Bool, at time: Duration) {
+        change(source) { entry in
+            guard entry.hasLostBridge == isOnline else { return }
+            entry.hasLostBridge = !isOnline
+            entry.unheardSince = isOnline ? nil : entry.unheardSince ?? time
+            entry.doubtedAt = max(entry.doubtedAt ?? time, time)
+        }
+    }
+
+    mutating func noteReconnection(of source: SiteSeries, at time: Duration) {
+        change(source) { ($0.reconnectedAt, $0.keptSince) = (time, nil) }
+    }
+
+    /// A peer has listened since this value, so this gateway has missed nothing.
+    mutating func noteUnbroken(_ value: Observation) {
+        change(value.source) { if $0.current?.value == value.value { $0.reconnectedAt = nil } }
+    }
+
+    mutating func noteKept(_ source: SiteSeries, since time: Duration) { change(source) { $0.keptSince = time } }
+
+    mutating func noteContradiction(of source: SiteSeries, at time: Duration) {
+        change(source) { $0.contradictedAt = time }
     }
 
     mutating func setStoredRhythm(_ rhythm: Rhythm, of source: SiteSeries) {
@@ -257,7 +325,7 @@ struct CurrentValues: Sendable {
 
 extension SiteSeries {
     /// Stands for all series of its device.
-    fileprivate var wholeDevice: SiteSeries { SiteSeries(Series(device: series.device, metric: "*"), board: board) }
+    var wholeDevice: SiteSeries { SiteSeries(Series(device: series.device, metric: "*"), board: board) }
 }
 
 extension Observation {

@@ -8,7 +8,8 @@ struct Evaluation: Sendable {
         let problem: InputProblem
 
         /// `true` if the first reading may still be on its way.
-        var isUnseen: Bool { if case .notSeenYet = problem { true } else { false } }
+        var isUnseen: Bool { if case .notSeenYet = problem { true } else { mayHaveChanged } }
+        var mayHaveChanged: Bool { if case .mayHaveChanged = problem { true } else { false } }
     }
 
     /// The first condition that is known to be false.
@@ -31,7 +32,7 @@ struct Evaluation: Sendable {
     ///   - isRunning: `false` accepts only current values.
     ///   - foundOnAt: See ``RelayKnowledge/foundOnAt(now:)``.
     init(
-        _ comparisons: [Comparison], maximumAge: Duration, for relay: Relay?, isRunning: Bool = false,
+        _ comparisons: [Comparison], declaredAge: Duration?, for relay: Relay?, isRunning: Bool = false,
         foundOnAt: Duration? = nil,
         _ values: CurrentValues, _ step: Step
     ) {
@@ -43,10 +44,15 @@ struct Evaluation: Sendable {
                 continue
             }
             let input = Input(
-                comparison.series, limits: [limit], maximumAge: maximumAge, for: relay, foundOnAt: foundOnAt, values,
+                comparison.series, limits: [limit], declaredAge: declaredAge, for: relay, foundOnAt: foundOnAt, values,
                 step)
             if isRunning, input.grace?.permits({ comparison.holds($0, against: limit) }) == true {
                 usesKeptValue = true
+                continue
+            }
+            // Such a value is enough for an alarm.
+            if relay == nil, case .uncertain(let value) = input.grace {
+                if !comparison.holds(value, against: limit) { failed = failed ?? comparison }
                 continue
             }
             switch input.content {

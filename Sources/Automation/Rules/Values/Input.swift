@@ -31,9 +31,10 @@ struct Input {
     ///   - relay: The relay that depends on the value. An output of a board prefers the sensors of that board.
     ///   - foundOnAt: See ``RelayKnowledge/foundOnAt(now:)``.
     init(
-        _ series: String, limits: [Double], maximumAge: Duration, for relay: Relay?, foundOnAt: Duration? = nil,
+        _ series: String, limits: [Double], declaredAge: Duration?, for relay: Relay?, foundOnAt: Duration? = nil,
         _ values: CurrentValues, _ step: Step
     ) {
+        let maximumAge: Duration = values.maximumAge(of: series, declared: declaredAge)
         var entries: [CurrentValues.Entry] = values[series]
         if step.rules.isSite, relay?.isShared == false, let own = SiteSeries(description: series, board: step.name),
             step.rules.exists(own)
@@ -49,7 +50,8 @@ struct Input {
         }
         let entry: CurrentValues.Entry? =
             recent.first ?? entries.first { $0.current != nil } ?? (entries.count == 1 ? entries[0] : nil)
-        if let relay, let source: SiteSeries = recent.first?.newest?.source, step.isBlind(relay, to: source) {
+        let known: CurrentValues.Entry? = recent.first ?? (entry?.lastUsable?.origin == .ring ? entry : nil)
+        if let relay, let source: SiteSeries = known?.newest?.source, step.isBlind(relay, to: source) {
             content = .unusable(.noNetwork)
             return
         }
@@ -61,7 +63,9 @@ struct Input {
             }
         case .old: content = .unusable(.silent(series: series, maximumAge: maximumAge))
         case .checking: grace = .wait
-        case .uncertain(let value): grace = value.number(comparedWith: limits).map(Grace.uncertain)
+        case .uncertain(let value):
+            grace = value.number(comparedWith: limits).map(Grace.uncertain)
+            if grace != nil { content = .unusable(.mayHaveChanged(series: series)) }
         case .none, .failed: break
         }
         if foundOnAt != nil, let value: Value = values.inheritedValue(of: series, since: step.now - maximumAge) {

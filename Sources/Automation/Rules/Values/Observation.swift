@@ -26,6 +26,16 @@ package enum RuleInput: Sendable {
     case unreachable(DeviceID, Timestamp)
     /// The device has said that it is online.
     case online(DeviceID, Timestamp)
+    /// The device is gone under this name.
+    case withdrawn(DeviceID, Timestamp)
+    /// A bridge has stopped or started. It concerns the series of the device that are behind one.
+    case bridge(DeviceID, isOnline: Bool, Timestamp)
+    /// This gateway has connected to the broker of the device again, and no peer has listened meanwhile.
+    case reconnected(DeviceID, Timestamp)
+    /// The broker has run since then, and has kept all messages of the device.
+    case kept(DeviceID, since: Timestamp)
+    /// One of ``RuleEngine/quietDevices`` was known to work at this time.
+    case signOfLife(SiteSeries, UnixTime)
 }
 
 /// What is known of a series at one time.

@@ -1,12 +1,16 @@
+import Duties
 import Model
 
-/// Asks the sensors on which this gateway's relays depend, while their values are in doubt or about to expire. An
-/// answer is an ordinary reading, and nothing follows from the lack of one.
+/// Asks the sensors on which this gateway's relays and alarms depend, while their values are in doubt or about to
+/// expire. An answer is an ordinary reading, and nothing follows from the lack of one.
 struct SensorQuestions: Sendable {
     private struct Need: Sendable {
-        let source: SiteSeries
-        var maximumAge: Duration
+        let name: String
+        let series: Series
+        /// The `max_age` of each rule that needs a current value. The limits of an alarm also take an old one.
+        var declaredAges: [Duration?] = []
         var relays: [Relay] = []
+        var alarms: [DutyID] = []
         var since: Duration
         var askedAt: Duration?
     }
@@ -16,55 +20,82 @@ struct SensorQuestions: Sendable {
     /// Derived series may be inputs of others.
     private static let depthLimit: Int = 4
 
-    /// The series on which relays depend, sorted by name so that the questions have a fixed order.
+    /// Sorted by name, so that the questions have a fixed order.
     private var needs: [Need] = []
+    /// The number of series that patterns were compared with; `nil` after a change of the rules.
+    private var knownSeries: Int?
 
-    mutating func setRules(_ rules: RuleSet, now: Duration) {
-        let earlier: [SiteSeries: Need] = Dictionary(uniqueKeysWithValues: needs.map { ($0.source, $0) })
+    mutating func noteNewRules() { knownSeries = nil }
+
+    mutating func tick(_ values: CurrentValues, _ step: inout Step) {
+        if exchange(&knownSeries, with: values.count) != values.count { findNeeds(values, step) }
+        let now: Duration = step.now
+        for (place, need) in needs.enumerated() {
+            let entry: CurrentValues.Entry? = values[need.name].first
+            let halfAge: Duration? = need.declaredAges.map { values.maximumAge(of: need.name, declared: $0) / 2 }.min()
+            let expiry: Duration? = entry?.current.flatMap { value in halfAge.map { value.time + $0 } }
+            guard let doubt: Duration = values.doubt(about: entry, neededAt: need.since) ?? expiry, doubt <= now,
+                need.relays.contains(where: step.switches) || need.alarms.contains(where: step.asksFor)
+            else { continue }
+            if let askedAt: Duration = need.askedAt {
+                let isRecent: Bool = now < doubt + RuleTiming.answerTime
+                let pause: Duration? =
+                    askedAt < doubt ? .seconds(1) : isRecent ? Self.retryTime : halfAge.map { max($0, Self.retryTime) }
+                guard let pause, now - askedAt >= pause else { continue }
+            }
+            needs[place].askedAt = now
+            step.directives.append(.askSensor(need.series))
+        }
+    }
+
+    private mutating func findNeeds(_ values: CurrentValues, _ step: Step) {
+        let rules: RuleSet = step.rules
+        let earlier: [String: Need] = Dictionary(uniqueKeysWithValues: needs.map { ($0.name, $0) })
         var found: [String: Need] = [:]
-        func add(_ name: String, maximumAge: Duration, for relays: [Relay], depth: Int = 0) {
-            guard let source = SiteSeries(description: name, board: nil) else { return }
-            if source.series.device == .derived {
+        /// - Parameter rule: `nil` if it needs no current value.
+        func add(
+            _ name: String, of rule: (any AgeLimited)?, relays: [Relay] = [], alarms: [DutyID] = [], depth: Int = 0
+        ) {
+            guard let series: Series = SiteSeries(description: name, board: nil)?.series else { return }
+            if series.device == .derived {
                 guard depth < Self.depthLimit,
-                    let rule: DerivedSeries = rules.derived.first(where: { $0.rule.name == source.series.metric })?.rule
+                    let derived: DerivedSeries = rules.derived.first(where: { $0.rule.name == series.metric })?.rule
                 else { return }
-                for input in rule.inputs { add(input, maximumAge: rule.maximumAge, for: relays, depth: depth + 1) }
+                for input in derived.inputs {
+                    add(input, of: derived, relays: relays, alarms: alarms, depth: depth + 1)
+                }
                 return
             }
-            let old: Need? = earlier[source]
+            let old: Need? = earlier[name]
+            guard old != nil || !relays.isEmpty || rules.canAsk(series) else { return }
             var need: Need =
-                found[name]
-                ?? Need(source: source, maximumAge: maximumAge, since: old?.since ?? now, askedAt: old?.askedAt)
-            need.maximumAge = min(need.maximumAge, maximumAge)
+                found[name] ?? Need(name: name, series: series, since: old?.since ?? step.now, askedAt: old?.askedAt)
+            if let rule { need.declaredAges.append(rule.declaredAge) }
             need.relays += relays
+            need.alarms += alarms
             found[name] = need
         }
         for rule in rules.controls {
             guard let series: String = rule.series else { continue }
-            add(series, maximumAge: rule.maximumAge, for: rules.relays.filter { rule.devices.contains($0.device) })
+            add(series, of: rule, relays: rules.relays.filter { rule.devices.contains($0.device) })
         }
         for relay in rules.relays {
             for comparison in relay.protections.comparisons {
-                add(comparison.series, maximumAge: relay.protections.maximumAge, for: [relay])
+                add(comparison.series, of: relay.protections, relays: [relay])
             }
         }
-        needs = found.sorted { $0.key < $1.key }.map(\.value)
+        for alarm in rules.alarms where alarm.rule.hasThreshold {
+            let rule: AlarmRule = alarm.rule
+            for comparison in rule.when + rule.unless { add(comparison.series, of: rule, alarms: [alarm.duty]) }
+            let names: [String] =
+                rule.hasPattern ? values.heardSeries.filter(rule.matches).map(\.description) : [rule.series.pattern]
+            for name in names { add(name, of: nil, alarms: [alarm.duty]) }
+        }
+        needs = found.values.sorted { $0.name < $1.name }
     }
+}
 
-    mutating func tick(_ values: CurrentValues, _ step: inout Step) {
-        let now: Duration = step.now
-        for (place, need) in needs.enumerated() where need.relays.contains(where: step.switches) {
-            let entry: CurrentValues.Entry? = values[need.source.series.description].first
-            guard let doubt = values.doubt(about: entry, maximumAge: need.maximumAge, neededAt: need.since, now: now)
-            else { continue }
-            if let askedAt: Duration = need.askedAt {
-                let isRecent: Bool = now < doubt + RuleTiming.answerTime
-                let pause: Duration =
-                    askedAt < doubt ? .seconds(1) : isRecent ? Self.retryTime : max(need.maximumAge / 2, Self.retryTime)
-                if now - askedAt < pause { continue }
-            }
-            needs[place].askedAt = now
-            step.directives.append(.askSensor(need.source.series))
-        }
-    }
+extension Step {
+    /// Without a site, the series of an alarm may have different holders, so each gateway asks.
+    fileprivate func asksFor(_ alarm: DutyID) -> Bool { !rules.isSite || decides(alarm) }
 }

@@ -1,3 +1,4 @@
+import Catalogue
 import Model
 
 /// Whether the value of a series holds. Controls, protections and derived series act on nothing else.
@@ -19,8 +20,10 @@ extension CurrentValues {
     ///
     /// | the series | state |
     /// |---|---|
-    /// | has a usable value since the start | current, or old after `maximumAge` |
-    /// | has only a recent one from before the start | uncertain |
+    /// | has a value older than `maximumAge` | old |
+    /// | has a value that may have changed unheard | uncertain |
+    /// | has a usable value since the start | current |
+    /// | has a recent one from before the start | uncertain for the wait, as a queue or a peer may have a later one, and then current |
     /// | has none since the start | checking for the wait, and then none |
     /// | has lost a value that is not recent | failed |
     /// | is online again, and is sent regularly | current |
@@ -34,14 +37,19 @@ extension CurrentValues {
     ///   gets a wait from then, too.
     func state(of entry: Entry?, maximumAge: Duration, relayFoundAt: Duration? = nil, now: Duration) -> ValueState {
         if let current: Observation = entry?.current, current.isUsable {
-            return now - current.time <= maximumAge ? .current(current) : .old
+            guard now - current.time <= maximumAge else { return .old }
+            guard let entry, mayHaveChanged(current, entry), let value: Value = entry.value(after: current) else {
+                return .current(current)
+            }
+            return .uncertain(value)
         }
         let last: Observation? = entry?.lastUsable.flatMap { now - $0.time <= maximumAge ? $0 : nil }
         guard let entry, let end: Observation = entry.current else {
-            guard let value: Value = last.flatMap({ entry?.value(after: $0) }) else {
+            guard let entry, let last, let value: Value = entry.value(after: last) else {
                 return now < firstValuesDueAt ? .checking(nil) : .none
             }
-            return .uncertain(value)
+            let holds: Bool = now >= firstValuesDueAt && value == last.comparedValue && !mayHaveChanged(last, entry)
+            return holds ? .current(last) : .uncertain(value)
         }
         guard let last, let loss: SeriesHealth.Loss = entry.health.loss else {
             return now - end.time <= maximumAge ? .failed : .old
@@ -60,15 +68,39 @@ extension CurrentValues {
         return .uncertain(value)
     }
 
-    /// Returns since when the sensor should be asked for its value; `nil` if there is no need.
+    private func mayHaveChanged(_ value: Observation, _ entry: Entry) -> Bool {
+        if let time: Duration = entry.contradictedAt, time > value.time { return true }
+        return entry.undoubted == nil && isSentOnChange(value)
+    }
+
+    /// Nothing says whether a sensor repeats a state, so each counts as sent on change.
+    private func isSentOnChange(_ value: Observation) -> Bool {
+        guard case .number = value.value else { return true }
+        let traits: SeriesTraits = traits(value.source)
+        return traits.isSentOnChange == true || traits.habit == .onChange
+    }
+
+    /// Returns for how long a value of the series is current. The longer default of a sensor that reports seldom lasts
+    /// no more than the usual time into an outage of its bridge or broker.
+    ///
+    /// - Parameter declared: The `max_age` of the rule.
+    func maximumAge(of name: String, declared: Duration?) -> Duration {
+        if let declared { return declared }
+        let usual: Duration = RuleTiming.usualMaximumAge
+        guard let entry: Entry = self[name].first,
+            let value: Observation = entry.lastUsable ?? entry.current ?? entry.newest
+        else { return usual }
+        let longest: Duration = RuleTiming.maximumAge(forReportsEvery: traits(value.source).reportInterval)
+        return entry.unheardSince.map { min(longest, usual + max(.zero, $0 - value.time)) } ?? longest
+    }
+
+    /// Returns since when the value is in doubt, so that its sensor should be asked; `nil` if it is not.
     ///
     /// - Parameter neededAt: Since when a rule has needed the value.
-    func doubt(about entry: Entry?, maximumAge: Duration, neededAt: Duration, now: Duration) -> Duration? {
+    func doubt(about entry: Entry?, neededAt: Duration) -> Duration? {
         guard let entry, let current: Observation = entry.current else { return neededAt }
         guard current.isUsable else { return entry.health.loss.map { $0.onlineAt ?? $0.since } ?? current.time }
-        if let lostAt: Duration = entry.doubtedAt, lostAt > current.time, isSentOnChange(current) { return lostAt }
-        let halfAge: Duration = current.time + maximumAge / 2
-        return halfAge <= now ? halfAge : nil
+        return entry.lostAt(after: current.time)
     }
 }
 

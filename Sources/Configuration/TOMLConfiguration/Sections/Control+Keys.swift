@@ -27,10 +27,7 @@ extension ControlRule {
         schedule = table.schedule(
             "The times when the control is active, such as `[\"Mon-Fri 06:00-08:30\", \"22:00-02:00\"]`. Without a `series`, the relay is on throughout. At other times, other rules decide, and the relay is off if none applies."
         )
-        maximumAge = table.value(
-            "max_age", .ruleTime, default: maximumAge, inSite: true,
-            "If no reading arrives for this long, the relay goes to its safe state."
-        )
+        declaredAge = table.maximumAge("If no reading arrives for this long, the relay goes to its safe state.")
         safeLevel = table.optional(
             "safe", ValueType<SwitchState>.choice, unset: "the device's `safe`", inSite: true,
             "The relay's state when the sensor, a limit or the time of day is unavailable."

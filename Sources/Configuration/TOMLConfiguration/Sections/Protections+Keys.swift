@@ -49,9 +49,7 @@ extension Protections {
             retryDelay = delay == .zero ? nil : delay
         }
         table.when(table.has("requires") || table.has("proof"), "with `requires` or `proof`") {
-            maximumAge = table.value(
-                "max_age", .ruleTime, default: maximumAge, inSite: true,
-                "Comparisons treat a value older than this as unknown.")
+            declaredAge = table.maximumAge("Comparisons treat a value older than this as unknown.")
         }
         deadManTimer = (source as? MQTTSource)?.commands?.deadManTimer
         if source?.safeRelayLevel == true {

@@ -9,6 +9,15 @@ extension ValueType<Duration> {
     static var ruleTime: ValueType { .duration(.seconds(1) ... .seconds(31 * 86_400)) }
 }
 
+extension TableReader {
+    /// The key `max_age` of a rule.
+    func maximumAge(_ description: String) -> Duration? {
+        optional(
+            "max_age", .ruleTime, unset: "12 min, or two reports of a Zigbee or sleeping sensor", inSite: true,
+            description)
+    }
+}
+
 extension ValueType<Threshold> {
     static var threshold: ValueType {
         ValueType(ValueForm("number, or `\"BUCKET/KEY\"`", .anyOf([.number(nil), .text]), disclosure: .harmless)) {

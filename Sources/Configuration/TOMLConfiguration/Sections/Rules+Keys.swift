@@ -31,8 +31,12 @@ extension AlarmRule {
         hold = table.value(
             "hold", .duration(.zero ... .seconds(31 * 86_400)), default: .zero, inSite: true,
             "How long the value must stay beyond its limit before the alarm begins.")
-        silence = table.optional(
-            "silent", .ruleTime, inSite: true, "The alarm begins after this time without a reading.")
+        let silent: Duration? = table.optional(
+            "silent", .duration(.seconds(1) ... .seconds(31 * 86_400), zero: "off"),
+            unset: "a sensor that stops is a fault, at the latest after 25 h", inSite: true,
+            "The alarm begins after this time without a reading. With `\"off\"`, silence is never reported.")
+        silence = silent == .zero ? nil : silent
+        allowsSilence = silent == .zero
         window = table.optional(
             "window", .ruleTime, unset: "each value is compared", inSite: true,
             "Compares an aggregate over this period with the limits, instead of each value.")
@@ -48,8 +52,7 @@ extension AlarmRule {
                 table.required(
                     "threshold", .number, example: "8", inSite: true, "The value above or below which time is counted.")
             } ?? 0
-        maximumAge = table.value(
-            "max_age", .ruleTime, default: maximumAge, inSite: true,
+        declaredAge = table.maximumAge(
             "Readings older than this are reported as history, and do not switch anything. `when` and `unless` treat them as unknown."
         )
         severity = table.value(
@@ -208,8 +211,7 @@ extension DerivedSeries {
                 "series", .list(of: .identifier), example: #"["meter-1/power", "meter-2/power"]"#, inSite: true,
                 "The inputs, each as `DEVICE/METRIC`.") ?? [])
         interval = table.value("interval", .ruleTime, default: interval, inSite: true, "The time between two results.")
-        maximumAge = table.value(
-            "max_age", .ruleTime, default: maximumAge, inSite: true, "An input older than this is treated as unknown.")
+        declaredAge = table.maximumAge("An input older than this is treated as unknown.")
         if inputs.contains(where: { !$0.contains("/") || $0.contains("*") }) {
             table.addError("series", "must name each input as DEVICE/METRIC, without patterns")
         }

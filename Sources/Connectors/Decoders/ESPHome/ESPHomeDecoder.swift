@@ -31,5 +31,6 @@ extension DecoderKind {
     package static let esphome = DecoderKind(
         "esphome", topicUse: .metrics,
         topics: { _ in ["sensor", "binary_sensor", "switch", "number", "select"].map { "{device}/\($0)/+/state" } },
+        impliedTopics: { $0.count >= 4 && $0.last == "state" ? ($0.dropLast(3), ["status"]) : nil },
         make: { _ in ESPHomeDecoder() })
 }

@@ -8,6 +8,7 @@ import Model
 /// |---|---|
 /// | `ID/events/rpc` | `switch:0.apower` of `NotifyStatus` and `NotifyFullStatus`; `input:0.event` of `NotifyEvent` |
 /// | `ID/status/COMPONENT` | as for `NotifyStatus` |
+/// | `ID/covey-status/COMPONENT/rpc` | that component of the answer to `Shelly.GetStatus` |
 /// | `ID/online` | `online` |
 /// | `shellies/ID/relay/0/power` (Gen 1) | `relay.0.power` |
 /// | none, as it is the answer to a poll | as for `NotifyStatus`; `meters.0.power` of Gen 1 |
@@ -23,6 +24,8 @@ struct ShellyDecoder: Decoder {
         "*:*.apower", "*:*.current", "*:*.output", "input:*.state", "cover:*.state", "cover:*.current_pos", "*:1??.*",
     ])
 
+    /// The level below which a Shelly answers Covey's questions.
+    private static let answerLevel: String = "covey-status"
     private static let addOnComponents = Glob("*:1??")
 
     /// A switch also has a temperature, which is that of its own circuit. Gen 1 counts its energy from each boot.
@@ -51,6 +54,8 @@ struct ShellyDecoder: Decoder {
                 try status(JSONValue(payload: message.payload), &decoded)
             } else if levels.suffix(2) == ["events", "rpc"] {
                 try notification(JSONValue(payload: message.payload), &decoded)
+            } else if levels.last == "rpc", levels.dropLast(2).last == Self.answerLevel[...] {
+                try answer(JSONValue(payload: message.payload), for: String(levels[levels.count - 2]), &decoded)
             } else if levels.count > 2, levels[levels.count - 2] == "status" {
                 try decoded.add(
                     JSONValue(payload: message.payload), as: String(levels[levels.count - 1]), skipping: Self.skipped,
@@ -86,6 +91,14 @@ struct ShellyDecoder: Decoder {
             json["result"] ?? json, as: component, skipping: Self.skipped.union(Self.skippedInStatus),
             units: isFirstGeneration ? Units.shellyGen1Status : Units.shelly)
         Self.rejectMarkers(in: &decoded)
+    }
+
+    /// A refusal gives nothing. A component that the status lacks is gone.
+    private func answer(_ json: JSONValue, for component: String, _ decoded: inout Decoded) throws(Rejection) {
+        guard let status: JSONValue = json["result"] else { return }
+        decoded.isAnswer = true
+        guard let values: JSONValue = status[component] else { return decoded.addAbsent(component) }
+        try decoded.add(values, as: component, skipping: Self.skipped, units: Units.shelly)
     }
 
     /// Gen 1 gives 999 for a probe that has failed.
@@ -146,9 +159,34 @@ struct ShellyDecoder: Decoder {
     }
 }
 
+extension ShellyDecoder {
+    /// Returns the levels that name a device from Gen 2 on; `nil` for other topics.
+    private static func prefix(of levels: [String]) -> [String]? {
+        guard !levels.contains("shellies") || levels.contains("events") else { return nil }
+        let end: Int? = levels.lastIndex { ["events", "status"].contains($0) } ?? levels.lastIndex(of: "#")
+        return end.flatMap { $0 > 0 ? Array(levels[..<$0]) : nil }
+    }
+
+    fileprivate static func impliedTopics(of levels: [String]) -> (prefix: [String], endings: [String])? {
+        if let prefix: [String] = prefix(of: levels) { return (prefix, ["online", answerLevel + "/+/rpc"]) }
+        return levels.firstIndex(of: "shellies").map { (Array(levels.prefix($0 + 2)), ["online"]) }
+    }
+
+    /// Other values are not asked for. The status has the last one of a Bluetooth sensor, which may be long dead.
+    fileprivate static func question(for wanted: DecoderKind.Wanted) -> Message? {
+        guard let prefix: String = prefix(of: wanted.levels)?.joined(separator: "/"),
+            sentOnChange.includes(wanted.metric, .number(0))
+        else { return nil }
+        let source: String = Escaped.json("\(prefix)/\(answerLevel)/\(wanted.metric.prefix { $0 != "." })")
+        let request: String = #"{"id":0,"src":\#(source),"method":"Shelly.GetStatus"}"#
+        return Message(topic: prefix + "/rpc", payload: Array(request.utf8))
+    }
+}
+
 extension DecoderKind {
     package static let shelly = DecoderKind(
         "shelly", topicUse: .metrics, topics: { _ in ["{device}/events/rpc", "shellies/{device}/+/#"] },
+        question: ShellyDecoder.question, impliedTopics: ShellyDecoder.impliedTopics,
         make: { ShellyDecoder(component: $0.metric ?? "", deadManTimers: $0.deadManTimers) })
 }
 

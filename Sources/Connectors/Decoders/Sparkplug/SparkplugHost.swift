@@ -97,9 +97,14 @@ package struct SparkplugHost: Sendable {
             node.askedAt.map({ $0.duration(to: now) >= Self.askInterval }) ?? true
         else { return (decoder, nil) }
         node.askedAt = now
+        return (decoder, Self.rebirthRequest(at: topic.node, time: wall))
+    }
+
+    /// - Parameter topic: That of the node's commands.
+    static func rebirthRequest(at topic: String, time: UnixTime) -> Message {
         let rebirth = SparkplugPayload.Metric(
-            name: SparkplugPayload.rebirth, time: wall, type: SparkplugPayload.type(of: .flag(true)),
+            name: SparkplugPayload.rebirth, time: time, type: SparkplugPayload.type(of: .flag(true)),
             content: .value(.flag(true)))
-        return (decoder, Message(topic: topic.node, payload: SparkplugPayload(time: wall, metrics: [rebirth]).encoded))
+        return Message(topic: topic, payload: SparkplugPayload(time: time, metrics: [rebirth]).encoded)
     }
 }

@@ -55,6 +55,11 @@ package struct TasmotaDecoder: Decoder {
         }
     }
 
+    /// Returns the levels before the kind of a periodic message, such as `tele/NAME`; `nil` for other topics.
+    fileprivate static func periodicPrefix(of levels: [String]) -> [String]? {
+        ["SENSOR", "STATE", "+", "#"].contains(levels.last) && levels.contains("tele") ? levels.dropLast() : nil
+    }
+
     /// Returns `true` if one level of the topic is `cmnd`.
     private static func isCommand(topic: String) -> Bool {
         var topic: String = topic
@@ -185,14 +190,15 @@ extension ArraySlice<UInt8> {
 extension DecoderKind {
     package static let tasmota = DecoderKind(
         "tasmota", keys: [.paths, .units, .timeZone], sendsLocalTime: true, topics: { _ in ["tele/{device}/SENSOR"] },
-        question: { levels, _, _ in
+        question: { wanted in
             // Without a payload it changes no setting, and `STATE` and `SENSOR` follow at once.
-            guard ["SENSOR", "STATE", "+", "#"].contains(levels.last), let prefix = levels.firstIndex(of: "tele")
-            else { return nil }
-            var topic: [String] = levels.dropLast() + ["TelePeriod"]
-            topic[prefix] = "cmnd"
-            return Message(topic: topic.joined(separator: "/"), payload: [])
+            guard var topic: [String] = TasmotaDecoder.periodicPrefix(of: wanted.levels) else { return nil }
+            // Tasmota's names have capitals, unlike those of Zigbee, Shelly and ESPHome.
+            if wanted.mayBeForeign, wanted.metric.first?.isLowercase == true { return nil }
+            topic[topic.firstIndex(of: "tele") ?? 0] = "cmnd"
+            return Message(topic: (topic + ["TelePeriod"]).joined(separator: "/"), payload: [])
         },
+        impliedTopics: { TasmotaDecoder.periodicPrefix(of: $0).map { ($0, ["LWT"]) } },
         make: { TasmotaDecoder($0) })
 }
 

@@ -37,9 +37,10 @@ extension DecoderKind {
     package static let victron = DecoderKind(
         "victron", topicUse: .metrics, topics: { _ in ["N/#"] },
         sender: { VictronDecoder.Topic($0.topic).map { Sender($0.device) } },
-        question: { levels, name, metric in
-            guard let root: Int = levels.firstIndex(of: "N"), name.count(where: { $0 == "/" }) == 2 else { return nil }
-            let topic: [String] = levels[..<root] + ["R", name, metric.replacing(".", with: "/")]
+        question: { wanted in
+            guard let root: Int = wanted.levels.firstIndex(of: "N"), wanted.name.count(where: { $0 == "/" }) == 2
+            else { return nil }
+            let topic: [String] = wanted.levels[..<root] + ["R", wanted.name, wanted.metric.replacing(".", with: "/")]
             return Message(topic: topic.joined(separator: "/"), payload: [])
         },
         make: { _ in VictronDecoder() })

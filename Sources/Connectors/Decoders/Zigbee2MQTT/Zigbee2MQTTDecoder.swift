@@ -17,9 +17,17 @@ package struct Zigbee2MQTTDecoder: Decoder {
             readsOnOff: true)
     }
 
+    /// zigbee2mqtt clears the topic of a device that is renamed or removed.
+    private static var withdrawal: Decoded {
+        var decoded = Decoded()
+        decoded.isWithdrawal = true
+        return decoded
+    }
+
     package func decode(_ message: Message) -> Decoded {
         do throws(Rejection) {
             switch try Zigbee2MQTTTopic(message, base: settings.baseTopic) {
+            case .state where message.payload.isEmpty: return Self.withdrawal
             case .state: return try document(message.payload)
             case .availability(_, let metric): return try availability(message, metric: metric)
             case .attribute(_, let name): return try attribute(message, metric: String(name))
@@ -67,7 +75,9 @@ package struct Zigbee2MQTTDecoder: Decoder {
             ? try PlainValue.identifier(text, metric: name) : try PlainValue.guess(text, metric: name)
         let leaf = LeafCollector.Found(path: path, metric: name, unit: setting?.unit ?? found.unit, value: found.value)
         found.unit = settings.units[name] ?? leaf.unit ?? Self.unit(for: leaf)
-        return Decoded(measurements: [found])
+        var decoded = Decoded(measurements: [found])
+        decoded.isBehindBridge = true
+        return decoded
     }
 
     private func document(_ payload: [UInt8]) throws(Rejection) -> Decoded {
@@ -79,6 +89,7 @@ package struct Zigbee2MQTTDecoder: Decoder {
         }
         var decoded = Decoded(leaves, time: time, units: settings.units, unit: Self.unit)
         decoded.isTimeOfValues = time != nil
+        decoded.isBehindBridge = true
         return decoded
     }
 
@@ -95,7 +106,8 @@ package struct Zigbee2MQTTDecoder: Decoder {
 extension DecoderKind {
     package static let zigbee2mqtt = DecoderKind(
         "zigbee2mqtt", keys: [.paths, .units, .timeZone, .baseTopic], topicUse: .device,
-        topics: { [$0.baseTopic + "/{device}/#"] }, make: { Zigbee2MQTTDecoder($0) })
+        topics: { [$0.baseTopic + "/{device}/#"] }, impliedTopics: { ($0, ["availability"]) },
+        make: { Zigbee2MQTTDecoder($0) })
 }
 
 extension Units {

@@ -34,7 +34,7 @@ struct FileDriver: LocalDriver {
         let pattern = DevicePattern(settings.path)?.id(named: "*") ?? settings.path
         // The device of each file that has matched.
         var known: [String: String?] = [:]
-        try await port.every(settings.interval) {
+        try await port.every(settings.interval, answersQuestions: true) {
             let paths = files(matching: pattern)
             guard (1...Limits.readingsPerMessage).contains(paths.count) else {
                 let count = paths.isEmpty ? "no file matches" : "more than \(Limits.readingsPerMessage) files match"

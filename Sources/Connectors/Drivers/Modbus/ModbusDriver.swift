@@ -14,7 +14,7 @@ struct ModbusDriver: LocalDriver {
             var reader = settings.profile.reader
             // It keeps the connection open between polls.
             var bus = try ModbusBus.shared(by: settings)
-            try await port.every(settings.interval) {
+            try await port.every(settings.interval, answersQuestions: true) {
                 bus = try ModbusBus.shared(by: settings)
                 let (next, poll) = await bus.use(for: settings.profile) { [reader] device in
                     var reader = reader

@@ -181,6 +181,7 @@ struct StatusSource: Sendable {
         var snapshot = BrokerSnapshot(
             name, status, possibleDuplicates: brokers.links.possibleDuplicates(name), shared: shared, stamps: stamps
         )
+        if !status.refusedFilters.isEmpty { snapshot.impliedFilters = brokers.links.impliedFilters(name) }
         snapshot.eventsSkipped = context.publishers[name]?.status.eventsSkipped ?? 0
         guard let broker = context.configuration.brokers.first(where: { $0.name == name }), broker.siteAddress != nil
         else {

@@ -33,6 +33,8 @@ final class DeviceDirectory: Sendable {
     private let budget = SeriesBudget()
     private let patternFailures = Mutex<[String: Rejection]>([:])
     private let unrouted = Mutex(RecentMessages())
+    private let questions: Mutex<[String: Mailbox<Bool>]> = Mutex([:])
+    private let online: Mutex<Set<DeviceID>> = Mutex([])
     /// Shared by all devices.
     let pressure = RingPressure()
 
@@ -40,7 +42,7 @@ final class DeviceDirectory: Sendable {
     let retainedMemory: any RetainedMemory
     let probes: SharedProbes
     let layouts: any LayoutMemory
-    private let report: @Sendable ([SourceReport]) -> Void
+    let report: @Sendable ([SourceReport]) -> Void
 
     /// - Parameter report: Gets those of all devices, and must not block.
     init(
@@ -102,6 +104,7 @@ final class DeviceDirectory: Sendable {
 
     func remove(_ id: DeviceID) {
         slots.withLock { $0[id] = nil }
+        setOnline(false, id)
         changes.send()
     }
 
@@ -115,6 +118,30 @@ final class DeviceDirectory: Sendable {
             DeviceID(validating: pattern).map { ($0, fault) }
         }
     }
+
+    /// Wakes the driver of an element: with `true` when a rule asks for its values, and with `false` for its timer.
+    func questions(to pattern: String) -> Mailbox<Bool> {
+        questions.withLock { all in
+            let mailbox: Mailbox<Bool> = all[pattern] ?? Mailbox(capacity: 1, overflow: .dropOldest)
+            all[pattern] = mailbox
+            return mailbox
+        }
+    }
+
+    // MARK: Wills
+
+    /// Records what the topic of a device's will says. The device may have sent no value yet.
+    func setOnline(_ isOnline: Bool, _ id: DeviceID) {
+        online.withLock { online in
+            if !isOnline {
+                online.remove(id)
+            } else if online.count < 2 * Limits.devices || self[id] != nil {
+                online.insert(id)
+            }
+        }
+    }
+
+    func isOnline(_ id: DeviceID) -> Bool { online.withLock { $0.contains(id) } }
 
     // MARK: Messages without a device
 

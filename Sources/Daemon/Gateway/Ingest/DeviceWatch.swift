@@ -29,9 +29,14 @@ struct DeviceWatch: Sendable {
         async let _ = watchSenders()
         async let _ = followEndsOfPeers()
         while let ends = try await valueEnds.next(upTo: .max) {
-            await context.core.handle(.valuesEnded(ends))
+            await record(ends)
             try await clock.sleep(for: Self.pause)
         }
+    }
+
+    private func record(_ ends: [ValueEnd]) async {
+        await context.core.handle(.valuesEnded(ends))
+        SavedValueEnds(store: store).update(from: await context.core.read { $0 })
     }
 
     private func watchSilence() async {
@@ -90,6 +95,6 @@ struct DeviceWatch: Sendable {
         for end in new { await context.directory[end.device]?.device.endedOnPeer(end) }
         // The gateway that has got one of the site's ends forgets it when it restarts.
         let ofSite = new.filter { context.names.isOfSite($0.device) }
-        if !ofSite.isEmpty { await context.core.handle(.valuesEnded(Array(ofSite))) }
+        if !ofSite.isEmpty { await record(Array(ofSite)) }
     }
 }

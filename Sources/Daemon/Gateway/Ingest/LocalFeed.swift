@@ -27,6 +27,13 @@ struct LocalFeed: LocalPort {
 
     func report(isOn: Bool) { devices.commandHub.report(isOn: isOn, of: pattern) }
 
+    func waitForQuestion(until end: MonotonicInstant) async throws -> Bool {
+        let questions: Mailbox<Bool> = context.directory.questions(to: pattern)
+        let timer = clock.schedule(at: end) { questions.offer(false) }
+        defer { timer.cancel() }
+        return try await questions.next(upTo: 1)?.first ?? false
+    }
+
     private var duty: Duty? {
         let configuration = context.configuration
         return configuration.site == nil

@@ -109,6 +109,7 @@ package final class Gateway: Sendable {
     /// gives up.
     package func run() async throws {
         await values.restore()
+        await context.core.recall(ends: SavedValueEnds(store: store).all)
         // Runs that end within a minute would never save them.
         values.quietSeries.save(from: await context.core.read { $0 })
         await devices.signsOfLife.restore()

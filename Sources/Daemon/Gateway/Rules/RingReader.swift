@@ -9,14 +9,12 @@ import Rules
 import SharedFeeds
 import TOMLConfiguration
 
-/// Reads the newest readings of the ring for the rules, says of each whose series it is, and finds the gaps in them.
-actor RingReader {
+/// Reads the newest readings of the ring for the rules, and says of each whose series it is.
+struct RingReader: Sendable {
     private let site: SiteService
-    private let links: IngestLinks
-    /// The number of connections to each broker, at the last look.
-    private var connections: [String: UInt64] = [:]
+    let links: IngestLinks
 
-    private nonisolated var context: GatewayContext { site.surroundings.context }
+    private var context: GatewayContext { site.surroundings.context }
 
     init(_ site: SiteService, links: IngestLinks) {
         self.site = site
@@ -24,7 +22,7 @@ actor RingReader {
     }
 
     /// `true` if it has a connection to a broker that peers read too.
-    nonisolated var reachesSharedBroker: Bool {
+    var reachesSharedBroker: Bool {
         let brokers = context.sharedCatalogue.sharedBrokers
         return links.all.contains { brokers.contains($0.name) && $0.link.status.state == .connected }
     }
@@ -52,19 +50,24 @@ actor RingReader {
         return snapshot
     }
 
-    /// The devices of the brokers that this gateway has connected to anew, each with the time of that connection.
-    func reconnectedDevices() -> [(device: DeviceID, at: Timestamp)] {
-        var found: [(device: DeviceID, at: Timestamp)] = []
-        for (name, link) in links.all {
-            let status = link.status
-            let earlier = connections.updateValue(status.connects, forKey: name) ?? 1
-            guard status.connects > earlier, earlier > 0, let since = status.since else { continue }
-            let timestamp = context.clock.timestamp.earlier(
-                by: Microseconds(since.duration(to: context.clock.now).nanoseconds / 1000))
-            found += context.directory.all.filter { _, entry in
-                context.configuration.device(configuredAs: entry.pattern)?.mqtt?.broker == name
-            }.map { ($0.id, timestamp) }
+    /// Returns when these devices were last known to work. GPIO lines and devices whose will says `online` always do.
+    func signsOfLife(of devices: [SiteSeries]) async -> [RuleInput] {
+        var newest: [DeviceID: UnixTime] = Dictionary(devices.map { ($0.series.device, UnixTime(.min)) }) { $1 }
+        let now: UnixTime = context.clock.timestamp.wall
+        for (item, _, hasEnded) in await context.latestOfAll() {
+            guard let known: UnixTime = newest[item.series.device] else { continue }
+            // Sparkplug has this flag in place of a word.
+            let isOnline: Bool = item.series.metric == "online" && item.value == .flag(true) && !hasEnded
+            newest[item.series.device] = max(known, isOnline ? now : item.time)
         }
-        return found
+        return devices.compactMap { source in
+            let device: DeviceID = source.series.device
+            // Nothing is known here about the drivers of another board.
+            let isSpared: Bool =
+                ![nil, context.names.gateway].contains(source.board) || context.directory.isOnline(device)
+                || context.configuration.device(configuredAs: device.rawValue)?.gpio != nil
+            let time: UnixTime? = isSpared ? now : newest[device].flatMap { $0 == UnixTime(.min) ? nil : $0 }
+            return time.map { .signOfLife(source, $0) }
+        }
     }
 }

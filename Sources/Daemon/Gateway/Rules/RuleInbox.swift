@@ -40,6 +40,8 @@ extension RuleInput {
             case .mayBeAsleep(let device, let timestamp): .mayBeAsleep(device, timestamp)
             case .unreachable(let device, let timestamp): .unreachable(device, timestamp)
             case .online(let device, let timestamp): .online(device, timestamp)
+            case .withdrawn(let device, let timestamp): .withdrawn(device, timestamp)
+            case .bridge(let device, let isOnline, let timestamp): .bridge(device, isOnline: isOnline, timestamp)
             }
     }
 }

@@ -28,6 +28,7 @@ actor RuleRunner {
     private static let pollInterval: Duration = .seconds(1)
     /// One answer serves all series of a device that are asked within this time.
     private static let sharedAnswerTime: Duration = .milliseconds(900)
+    private static let signInterval: Duration = .seconds(60)
     private static let setpointInterval = Duration.milliseconds(250)
 
     /// Sent when the alarms, relays or notifications have changed.
@@ -56,8 +57,10 @@ actor RuleRunner {
     private var commandDuties: [String: DutyID] = [:]
     private var delegated: Set<String> = []
     private var setpoints: [String: String] = [:]
-    /// When the recent questions to sensors were sent, by their topics.
-    private var questions: [String: Duration] = [:]
+    /// When the recent questions to sensors were sent, by their topics and payloads.
+    private var questions: [[UInt8]: Duration] = [:]
+    private var gaps: BrokerGaps = BrokerGaps()
+    private var lastLookForSigns: Duration = .zero
     private let isInCrashLoop: Bool
     private var lastPoll = Duration.zero
     private var published: (revision: UInt64?, json: [UInt8], connections: Set<Publishers.Connection>) = (nil, [], [])
@@ -223,18 +226,28 @@ actor RuleRunner {
     private func tick() async {
         await define()
         readSetpoints()
-        // Peers have heard what this gateway has missed of a common series.
         let isAlone = site.duties.machine.presentPeers.isEmpty
-        let reconnected = await ring.reconnectedDevices().filter {
-            isAlone || !rules.isSite && !rules.isOfSharedBroker($0.device)
+        var gaps: BrokerGaps = gaps
+        // Peers have heard what this gateway has missed of a common series.
+        let news: [RuleInput] = await gaps.news(site, ring.links) { [rules] in
+            !isAlone && (rules.isSite || rules.isOfSharedBroker($0))
         }
-        if !reconnected.isEmpty { step(.inputs(reconnected.map { .missedChange($0.device, metric: nil, $0.at) })) }
+        self.gaps = gaps
+        if !news.isEmpty { step(.inputs(news)) }
+        await lookForSignsOfLife()
         // There is no virtual IP whose clients could be asked.
         if isAlone, rules.sharesBroker, ring.reachesSharedBroker { stepWithoutTimer(.answered) }
         await pollInputs()
         step(.tick)
         delegateCommands()
         publishAlarms()
+    }
+
+    private func lookForSignsOfLife() async {
+        guard context.clock.uptime - lastLookForSigns >= Self.signInterval else { return }
+        lastLookForSigns = context.clock.uptime
+        let devices: [SiteSeries] = engine.quietDevices
+        if !devices.isEmpty { step(.inputs(await ring.signsOfLife(of: devices))) }
     }
 
     /// Gives the engine what no event announces, once a second: the links of the relays, and the copies in the ring.
@@ -295,6 +308,11 @@ actor RuleRunner {
         }
         let element: @Sendable (String) -> String = { name in
             DeviceID(validating: name).flatMap { directory[$0]?.pattern } ?? name
+        }
+        rules.canAsk = { series in
+            let id: String = element(series.device.rawValue)
+            return configuration.possibleReaders(of: id).contains(where: \.hasDriver)
+                || !configuration.questions(for: series, readAs: id, at: UnixTime(0)).isEmpty
         }
         rules.route = { configuration.route(of: element($0)) }
         rules.bridge = { configuration.bridge(of: element($0))?.rawValue }
@@ -358,12 +376,19 @@ actor RuleRunner {
         let configuration: GatewayConfiguration = context.configuration
         let now: Duration = context.clock.uptime
         questions = questions.filter { now - $0.value < Self.sharedAnswerTime }
-        for element in configuration.elements(of: series.device, in: context.directory) {
-            guard let question: Message = element.question(for: series), questions[question.topic] == nil,
-                let broker = configuration.brokers.first(where: { $0.name == element.mqtt?.broker }), broker.publish
+        // Questions of one second are equal.
+        let time = UnixTime(context.clock.timestamp.wall.rawValue / 1000 * 1000)
+        let device: DeviceDirectory.Entry? = context.directory[series.device]
+        let id: String = device?.pattern ?? series.device.rawValue
+        if configuration.possibleReaders(of: id).contains(where: { $0.hasDriver && $0.source.name == device?.driver }) {
+            context.directory.questions(to: id).offer(true)
+        }
+        for (question, broker) in configuration.questions(for: series, readAs: id, at: time) {
+            let key: [UInt8] = question.topic.utf8 + question.payload
+            guard questions[key] == nil, configuration.brokers.contains(where: { $0.name == broker && $0.publish })
             else { continue }
-            questions[question.topic] = now
-            context.publishers[broker.name]?.sendOnce(topic: question.topic, payload: question.payload)
+            questions[key] = now
+            context.publishers[broker]?.sendOnce(topic: question.topic, payload: question.payload)
         }
     }
 

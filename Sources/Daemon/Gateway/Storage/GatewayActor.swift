@@ -191,6 +191,9 @@ actor GatewayActor {
         for stored in readings { core.recall(stored, of: owner) }
     }
 
+    /// See ``GatewayCore/recall(ends:)``.
+    func recall(ends: [ValueEnd]) { core.recall(ends: ends) }
+
     /// See ``GatewayCore/forgetBrokerSessions()``.
     func forgetBrokerSessions() { core.forgetBrokerSessions() }
 

@@ -43,8 +43,9 @@ extension GatewayCore {
             $0[$1.node, default: ValueEnds()].insert($1.end)
         }
         func value(_ entry: LatestTable.Entry, isOfSite: Bool) -> NewestValue {
-            let relevant =
+            var relevant =
                 isOfSite ? [ends] + endsOfPeers.values : [entry.owner.map { endsOfPeers[$0] ?? ValueEnds() } ?? ends]
+            if entry.arrival == nil, isOfSite || entry.owner == nil { relevant.append(earlierEnds) }
             return NewestValue(
                 entry: entry, owner: owners[entry], isOfSite: isOfSite,
                 endedAt: relevant.compactMap { $0.time(after: entry.stored.reading, clock: clock) }.min())

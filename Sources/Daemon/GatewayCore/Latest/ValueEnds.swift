@@ -21,6 +21,8 @@ struct ValueEnds: Sendable {
         return true
     }
 
+    var all: [ValueEnd] { stamps.map { ValueEnd(of: $0.key.device, metric: $0.key.metric, at: $0.value) } }
+
     mutating func remove(_ devices: Set<DeviceID>) { stamps = stamps.filter { !devices.contains($0.key.device) } }
 
     /// The time of an end that is later than the reading; `nil` if there is none.
@@ -29,10 +31,14 @@ struct ValueEnds: Sendable {
         let candidates = [reading.series.metric, nil].compactMap {
             stamps[Key(device: reading.series.device, metric: $0)]
         }
-        return candidates.filter { end in
-            guard end.boot != reading.timestamp.boot else { return reading.timestamp.uptime < end.uptime }
-            return clock.time(of: reading.timestamp).time < clock.time(of: end).time
-        }.map { clock.time(of: $0).time }.min()
+        return candidates.filter { reading.precedes($0, clock) }.map { clock.time(of: $0).time }.min()
+    }
+}
+
+extension Reading {
+    fileprivate func precedes(_ end: Timestamp, _ clock: ClockTable) -> Bool {
+        guard end.boot != timestamp.boot else { return timestamp.uptime < end.uptime }
+        return clock.time(of: timestamp).time < clock.time(of: end).time
     }
 }
 
@@ -48,6 +54,22 @@ extension GatewayCore {
         }
     }
 
+    /// Adds the ends that an earlier process has saved. They concern only the readings from before this one.
+    package mutating func recall(ends saved: [ValueEnd]) {
+        for end in saved { earlierEnds.insert(end) }
+    }
+
+    /// Returns the ends that no reading has followed: first those of `saved`, and then the present ones.
+    package func lastingEnds(including saved: [ValueEnd]) -> [ValueEnd] {
+        let all: [ValueEnd] = saved + ends.all
+        var readings: [DeviceID: [Reading]] = Dictionary(all.map { ($0.device, []) }) { first, _ in first }
+        for stored in latest.all + copiedLatest.all { readings[stored.reading.series.device]?.append(stored.reading) }
+        return all.filter { end in
+            let concerned: [Reading] = (readings[end.device] ?? []).filter { end.concerns($0.series.metric) }
+            return !concerned.isEmpty && concerned.allSatisfy { $0.precedes(end.timestamp, ring.clock) }
+        }
+    }
+
     /// The last ends that other gateways have got.
     package var endsOfPeers: [(node: NodeID, end: ValueEnd)] {
         (cluster?.gossip.ownEntries(ClusterSpace.ends) ?? []).compactMap { entry in
@@ -60,7 +82,7 @@ extension GatewayCore {
 // Device and metric as texts (an empty metric means all), boot id, uptime, wall offset and trust. Further bytes are
 // ignored.
 extension ValueEnd {
-    fileprivate var encoded: [UInt8] {
+    package var encoded: [UInt8] {
         var bytes: [UInt8] = []
         bytes.append(text: device.rawValue)
         bytes.append(text: metric ?? "")
@@ -71,7 +93,7 @@ extension ValueEnd {
         return bytes
     }
 
-    fileprivate init(encoded: [UInt8]) throws {
+    package init(encoded: [UInt8]) throws {
         var reader = ByteReader(encoded)
         let name = try reader.text(limit: GossipLimits.valueBytes, "device")
         let metric = try reader.text(limit: Limits.metricNameBytes, "metric")

@@ -1,3 +1,5 @@
+package import Model
+
 /// A message format. The formats themselves are in the module `Decoders`, each with one instance.
 package final class DecoderKind: Sendable {
     /// Keys of `[[device]]` that only some formats use.
@@ -19,10 +21,30 @@ package final class DecoderKind: Sendable {
         case metrics
     }
 
+    /// A value for which a device is asked.
+    package struct Wanted: Sendable {
+        /// Those of a topic of the device.
+        package let levels: [String]
+        /// The name that `{device}` stands for.
+        package let name: String
+        package let metric: String
+        package let time: UnixTime
+        /// `true` if entries with other formats have the same id, so that the device may be another product.
+        package var mayBeForeign: Bool = false
+
+        package init(levels: [String], name: String, metric: String, time: UnixTime) {
+            self.levels = levels
+            self.name = name
+            self.metric = metric
+            self.time = time
+        }
+    }
+
     /// Returns the read-only request that makes a device send a value; `nil` if this topic gives none.
-    ///
-    /// It gets the levels of a topic of the device, the name that `{device}` stands for, and the metric.
-    package typealias Question = @Sendable (_ levels: [String], _ name: String, _ metric: String) -> Message?
+    package typealias Question = @Sendable (Wanted) -> Message?
+    /// Gets the levels of a topic filter of a device. Returns the levels that name the device, and the filters below
+    /// them that have its will and its answers; `nil` if they do not follow from this topic.
+    package typealias ImpliedTopics = @Sendable (_ levels: [String]) -> (prefix: [String], endings: [String])?
 
     /// The word of the configuration. It is part of the fingerprints that gateways compare.
     package let name: String
@@ -31,6 +53,7 @@ package final class DecoderKind: Sendable {
     /// `true` if senders give their local time without a zone. They are usually in the zone of the gateway.
     package let sendsLocalTime: Bool
     package let question: Question?
+    package let impliedTopics: ImpliedTopics?
     private let topics: @Sendable (DecoderSettings) -> [String]
     /// Returns `nil` if the message belongs to no device.
     let sender: (@Sendable (Message) throws(Rejection) -> Sender?)?
@@ -43,6 +66,7 @@ package final class DecoderKind: Sendable {
         _ name: String, keys: Set<Key> = [], topicUse: TopicUse = .none, sendsLocalTime: Bool = false,
         topics: @escaping @Sendable (DecoderSettings) -> [String] = { _ in [] },
         sender: (@Sendable (Message) throws(Rejection) -> Sender?)? = nil, question: Question? = nil,
+        impliedTopics: ImpliedTopics? = nil,
         make: @escaping @Sendable (DecoderSettings) -> any Decoder
     ) {
         self.name = name
@@ -52,6 +76,7 @@ package final class DecoderKind: Sendable {
         self.topics = topics
         self.sender = sender
         self.question = question
+        self.impliedTopics = impliedTopics
         self.make = make
     }
 

@@ -20,6 +20,10 @@ package struct RoutedMessage: Sendable {
     package var retainedSince: Timestamp?
     /// Returns `true` for a metric whose value another device stores. Here it is only a sign of life.
     package var isStoredElsewhere: (@Sendable (String) -> Bool)?
+    /// See ``TopicRoute/isImplied``.
+    package var isImplied: Bool = false
+    /// `true` if its bridge has just started, and may be sending the states from its cache.
+    package var mayBeReplay: Bool = false
 
     package init(
         message: Message, decoder: any Decoder, timestamp: Timestamp, isQueued: Bool = false, delay: Duration? = nil,

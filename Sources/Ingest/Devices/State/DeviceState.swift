@@ -122,7 +122,10 @@ package struct DeviceState: Sendable {
 
     /// `true` if these messages must be compared with the site's newest readings.
     func needsNewestReadings(for messages: [RoutedMessage]) -> Bool {
-        messages.contains { $0.message.isRetained || mayHaveNewerCopies && $0.rules.mayDropValues }
+        messages.contains { input in
+            input.message.isRetained || input.mayBeReplay
+                || mayHaveNewerCopies && (input.rules.mayDropValues || input.isImplied)
+        }
     }
 
     /// Decodes and processes messages. A retained message is a state that the broker has stored, not a new reading.
@@ -148,6 +151,7 @@ package struct DeviceState: Sendable {
             let isSetAside = crashGuard?.isSetAside(input.message) ?? false
             var decoded =
                 isSetAside ? Decoded(rejections: [.setAside(input.message)]) : input.decoder.decode(input.message)
+            if input.isImplied, !decoded.isAnswer { decoded = Decoded() }
             for notice in probes.apply(to: &decoded, of: input, device: id, memory: probeMemory) {
                 outcome.notices.append(notice)
                 if case .probeReplaced = notice { replacedProbe = (notice, now) }
@@ -172,6 +176,10 @@ package struct DeviceState: Sendable {
             if let time: Microseconds = input.takenOverAt { leaveToPeer(topic: input.message.topic, at: time) }
             if input.message.isRetained {
                 remember(decoded, rules, input, newest: newest, memory: memory, &outcome)
+            } else if input.mayBeReplay, BridgeReplay.isRepetition(decoded, rules, of: stored ?? [], series) {
+                outcome.counts.received += decoded.measurements.count
+                outcome.counts.dropped.add(decoded.measurements.count, .repeated)
+                decoded = Decoded()
             } else {
                 accept(decoded, rules, input, &outcome, now)
                 if let elsewhere { decoded.measurements += elsewhere }
@@ -289,10 +297,11 @@ package struct DeviceState: Sendable {
     private mutating func drop(_ reading: Reading, in slot: Int, for reason: DropReason, _ outcome: inout DeviceOutcome)
     {
         outcome.counts.dropped.add(1, reason)
-        if reason != .deadband, reading.value != series[slot].latest?.value {
+        let confirms: Bool = reason == .deadband || reason == .repeated
+        if !confirms, reading.value != series[slot].latest?.value {
             source.missChange(of: reading.series.metric, at: reading.arrival, &outcome.sourceReports)
         }
-        guard reason == .deadband, !reading.mayBeOutdated, reading.quality != .bad, let last = series[slot].latest
+        guard confirms, !reading.mayBeOutdated, reading.quality != .bad, let last = series[slot].latest
         else { return }
         let uptime = reading.arrival.uptime
         if let earlier = series[slot].reportedUnchangedAt,
@@ -319,7 +328,7 @@ package struct DeviceState: Sendable {
 
         if !decoded.missing.isEmpty { note(missing: decoded, &outcome, now) }
         guard !decoded.measurements.isEmpty else {
-            if decoded.rejections.isEmpty { emptyMessages += 1 }
+            if decoded.rejections.isEmpty, !input.isImplied { emptyMessages += 1 }
             return
         }
         hasDecoded = true
@@ -369,8 +378,10 @@ package struct DeviceState: Sendable {
                     &outcome, now)
                 continue
             }
-            if !rules.isEmpty, !series[slot].isOutdated, let last: Reading = sibling ?? series[slot].latest,
-                let reason: DropReason = rules[index]?.reasonToDrop(reading, after: last),
+            if !rules.isEmpty || decoded.isAnswer, !series[slot].isOutdated,
+                let last: Reading = sibling ?? series[slot].latest,
+                let reason: DropReason = decoded.isAnswer && reading.value == last.value
+                    ? .repeated : rules.isEmpty ? nil : rules[index]?.reasonToDrop(reading, after: last),
                 !peerMessages.mayHaveReplaced(last, on: input.message.topic)
             {
                 drop(reading, in: slot, for: reason, &outcome)
@@ -677,8 +688,9 @@ package struct DeviceState: Sendable {
     /// What is declared about each metric that has had a reading since the start.
     package var traits: [String: SeriesTraits] {
         let readings = series.slots.compactMap(\.latest)
+        let common: SeriesTraits = policy.traits.over(source.traits(series))
         let all: [(String, SeriesTraits)] = readings.map { reading in
-            (reading.series.metric, policy.traits.over(declared.traits(of: reading, changes: source.declarations)))
+            (reading.series.metric, common.over(declared.traits(of: reading, changes: source.declarations)))
         }
         return Dictionary(all) { $1 }
     }

@@ -15,7 +15,7 @@ package struct SentOnChange: Hashable, Sendable {
         self.includesFlags = includesFlags
     }
 
-    func includes(_ metric: String, _ value: Value) -> Bool {
+    package func includes(_ metric: String, _ value: Value) -> Bool {
         if case .flag = value, includesFlags { return true }
         return metrics.contains { $0.matches(metric) }
     }

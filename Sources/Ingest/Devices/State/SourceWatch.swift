@@ -1,3 +1,4 @@
+import Catalogue
 package import Model
 
 /// What a device knows of its values besides its readings. It is not stored.
@@ -27,13 +28,18 @@ package enum SourceReport: Hashable, Sendable {
     case unreachable(DeviceID, Timestamp)
     /// The device has said that it is online. Its values may follow much later.
     case online(DeviceID, Timestamp)
+    /// The device is gone under this name. That ends its values, but is no failure.
+    case withdrawn(DeviceID, Timestamp)
+    /// The bridge that forwards the messages of the device has stopped or started.
+    case bridge(DeviceID, isOnline: Bool, Timestamp)
 
     package var end: ValueEnd? {
         switch self {
         case .ended(let end): end
-        case .unreachable(let device, let timestamp): ValueEnd(of: device, at: timestamp)
+        case .unreachable(let device, let timestamp), .withdrawn(let device, let timestamp):
+            ValueEnd(of: device, at: timestamp)
         case .unchanged, .stillHolds, .heard, .missedChange, .retained, .retainedChange, .rejected, .mayBeAsleep,
-            .online, .notStored:
+            .online, .notStored, .bridge:
             nil
         }
     }
@@ -51,6 +57,8 @@ package enum SourceReport: Hashable, Sendable {
 /// | any other with a value | the values that are sent on change still hold |
 /// | a value that is rejected or dropped, or an unreadable one | a change was missed |
 /// | a value that is rejected, or the third unreadable message in a row | a rejection |
+/// | a cleared topic | the device is withdrawn |
+/// | a will that was queued without its time | a change was missed |
 /// | retained | its values, if they are sent on change |
 /// | repeated, or queued without its time | none, as it says nothing of the present |
 struct SourceWatch: Sendable {
@@ -75,13 +83,15 @@ struct SourceWatch: Sendable {
     /// Microseconds. A broker notices a failed device later than this, after one and a half keep-alives.
     private static let longestWake: Int64 = 30_000_000
     private static let failureLimit = 3
-    /// The last levels of the topics that have wills.
-    private static let presenceLevels = ["/LWT", "/online", "/availability", "/status"]
+    /// Zigbee devices report about so often. It is also assumed for a device that sleeps for an unknown time.
+    private static let usualReportInterval: Duration = .seconds(3600)
     /// A Shelly with a battery sleeps between its readings.
     private static let batteryMetrics = ["devicepower:0.battery.percent", "sensor.battery"]
 
     private let device: DeviceID
     private var sleeps = false
+    private var hasAnnouncedSleep: Bool = false
+    private var isBehindBridge: Bool = false
     private(set) var declarations = ChangeDeclarations()
     private var presence = Presence.unknown
     private var failedReads = 0
@@ -103,6 +113,22 @@ struct SourceWatch: Sendable {
 
     var hasFailedLastRead: Bool { failedReads > 0 }
 
+    /// What its messages say about all series of the device.
+    func traits(_ series: SeriesTable) -> SeriesTraits {
+        var traits = SeriesTraits()
+        // Entities that zigbee2mqtt announces have no decoder of its own.
+        if isBehindBridge || series.contains(metric: "linkquality") { traits.isBehindBridge = true }
+        if let seconds: Double = series.latest(metric: "sys.wakeup_period")?.value.asNumber, seconds >= 1 {
+            // A Shelly says for how long it sleeps.
+            traits.reportInterval = .seconds(Int(min(seconds, 86_400)))
+        } else if traits.isBehindBridge == true || hasAnnouncedSleep
+            || Self.batteryMetrics.contains(where: series.contains)
+        {
+            traits.reportInterval = Self.usualReportInterval
+        }
+        return traits
+    }
+
     /// Another gateway has read the device.
     mutating func forgetFailures() { failedReads = 0 }
 
@@ -116,7 +142,10 @@ struct SourceWatch: Sendable {
         into reports: inout [SourceReport]
     ) {
         declarations.add(decoded.sentOnChange, rules: input.rules)
+        if decoded.isOfSleeper { hasAnnouncedSleep = true }
+        if decoded.isBehindBridge { isBehindBridge = true }
         let timestamp = input.timestamp
+        if decoded.isWithdrawal { return reports.append(.withdrawn(device, timestamp)) }
         let isOnline = Self.isOnline(by: decoded, input.message)
         if isOnline == true { reports.append(.online(device, timestamp)) }
         if input.message.isRetained {
@@ -130,6 +159,9 @@ struct SourceWatch: Sendable {
         }
         guard !input.message.isRetained, !input.isUndated, !isOld else {
             if let isOnline { presence = isOnline ? .unknown : .offline(since: nil) }
+            if isOnline == false, !input.message.isRetained, !isKnownSleeper(decoded, series) {
+                reports.append(.missedChange(device, metric: nil, timestamp))
+            }
             return
         }
         countFailedRead(decoded, input, &reports)
@@ -195,9 +227,12 @@ struct SourceWatch: Sendable {
         {
             return isOnline
         }
-        guard message.payload.count < 24, presenceLevels.contains(where: message.topic.utf8.ends) else { return nil }
-        if message.hasWillPayload { return false }
-        return decoded.measurements.first?.value == .flag(true) ? true : nil
+        guard message.isOnPresenceTopic else { return nil }
+        return message.presence ?? (decoded.measurements.first?.value == .flag(true) ? true : nil)
+    }
+
+    private func isKnownSleeper(_ decoded: Decoded, _ series: SeriesTable) -> Bool {
+        sleeps || decoded.isOfSleeper || Self.batteryMetrics.contains(where: series.contains)
     }
 
     private mutating func receiveBirth(at time: Microseconds) {
@@ -214,7 +249,7 @@ struct SourceWatch: Sendable {
         _ decoded: Decoded, at timestamp: Timestamp, _ series: SeriesTable, _ reports: inout [SourceReport]
     ) {
         let earlier = exchange(&presence, with: .offline(since: timestamp.uptime))
-        if sleeps || decoded.isOfSleeper || Self.batteryMetrics.contains(where: series.contains) { return }
+        if isKnownSleeper(decoded, series) { return }
         func isRecent(_ time: Microseconds) -> Bool { timestamp.uptime.rawValue - time.rawValue < Self.longestWake }
         switch earlier {
         case .awake(let since) where isRecent(since): break
@@ -222,8 +257,4 @@ struct SourceWatch: Sendable {
         default: reports.append(.ended(ValueEnd(of: device, at: timestamp)))
         }
     }
-}
-
-extension String.UTF8View {
-    fileprivate func ends(with suffix: String) -> Bool { reversed().starts(with: suffix.utf8.reversed()) }
 }

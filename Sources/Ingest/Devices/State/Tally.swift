@@ -10,6 +10,8 @@ package enum DropReason: String, Hashable, Sendable, CaseIterable {
     case deadband
     /// A value rule found it too soon after the last stored value.
     case minInterval = "min-interval"
+    /// It only repeats the stored value, in the answer to a question or in the replay of a bridge.
+    case repeated
     /// The sender has marked it as not available, as an inverter does at night.
     case noValue = "no-value"
     /// A line or telegram had begun before its port was opened, or had not ended when that was closed.

@@ -54,6 +54,8 @@ package final class DeviceRegistry: Sendable {
         return true
     }
 
+    func contains(_ id: DeviceID) -> Bool { state.withLock { $0.known.contains(id) } }
+
     /// Returns the devices that were admitted since the last call.
     package func drainNewcomers() -> Set<DeviceID> { state.withLock { exchange(&$0.newcomers, with: []) } }
 

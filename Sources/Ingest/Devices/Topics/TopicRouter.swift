@@ -23,6 +23,8 @@ package struct TopicRouter: Sendable {
         package var idleRoutes: [Int] = []
         /// The further routes to the devices of ``targets``.
         package var furtherTargets: [Target] = []
+        /// The devices to which only implied routes lead, and that do not exist yet.
+        package var strangers: [DeviceID] = []
     }
 
     private let routes: [TopicRoute]
@@ -63,7 +65,7 @@ package struct TopicRouter: Sendable {
         } else {
             found = find(topic)
             // Rejected topics are not cached: a flood of them would push out the valid ones.
-            if found.routing.rejections.isEmpty { cache[topic] = found }
+            if found.routing.rejections.isEmpty, found.routing.strangers.isEmpty { cache[topic] = found }
         }
         for route in found.undecided { resolve(route, message, &found.routing) }
         if found.matching.count > found.routing.targets.count {
@@ -116,6 +118,7 @@ package struct TopicRouter: Sendable {
 
     private func add(_ route: Int, name: Substring?, identity: String? = nil, _ topic: String, _ routing: inout Routing)
     {
+        guard !routes[route].isImplied else { return addImplied(route, name: name, &routing) }
         guard let named = routes[route].device(name: name) else {
             let defect = "\(excerpt((name ?? "").utf8)) in \(excerpt(topic.utf8)) does not give a valid device name"
             return routing.rejections.append(Rejection(.badName, defect))
@@ -127,6 +130,14 @@ package struct TopicRouter: Sendable {
         guard roster.admit(device) else {
             return routing.rejections.append(roster.rejection(of: device))
         }
+        routing.targets.append(Target(device: device, route: route))
+    }
+
+    private func addImplied(_ route: Int, name: Substring?, _ routing: inout Routing) {
+        guard let device: DeviceID = routes[route].device(name: name),
+            !routing.targets.contains(where: { $0.device == device })
+        else { return }
+        guard roster.contains(device) else { return routing.strangers.append(device) }
         routing.targets.append(Target(device: device, route: route))
     }
 }

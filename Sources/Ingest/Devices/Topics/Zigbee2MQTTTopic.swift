@@ -18,6 +18,11 @@ package enum Zigbee2MQTTTopic: Equatable {
     /// The series in which zigbee2mqtt says whether it is online.
     package static let bridgeState: (device: String, metric: String) = ("bridge", "state")
 
+    /// The topic of that series.
+    package static func stateTopic(ofBridge base: String) -> String {
+        "\(base)/\(bridgeState.device)/\(bridgeState.metric)"
+    }
+
     package init(_ message: Message, base: String) throws(Rejection) {
         guard message.topic.hasPrefix(base + "/") else {
             throw Rejection(.unknownTopic, "\(excerpt(message.topic.utf8)) is not below \(excerpt(base.utf8))")

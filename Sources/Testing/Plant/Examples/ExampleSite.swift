@@ -118,7 +118,7 @@ package enum ExampleSite: String, Hashable, Sendable, CaseIterable {
                 timer: .seconds(120))
         case .compressor: Needs(minimumOn: .seconds(60), minimumOff: .seconds(180))
         case .defrost: Needs(partner: .compressor, hours: defrosts, timer: .seconds(120))
-        case .pump, .meter, .drain: Needs()
+        case .pump, .meter, .drain, .fan, .valve: Needs()
         }
     }
 

@@ -25,6 +25,7 @@ package struct Judge: Sendable {
     private var trips: [TripCheck]
     private var orders: [OwnerCheck]
     private var supply: SupplyCheck?
+    private var nursery: [NurseryCheck]
 
     /// The first violation of each check for each relay, bed or total.
     package var violations: [Violation] { verdicts.violations }
@@ -57,6 +58,7 @@ package struct Judge: Sendable {
         protections = example?.relays.map(ProtectionCheck.init) ?? []
         trips = example?.relays.map(TripCheck.init) ?? []
         orders = scenario.relays.map(OwnerCheck.init)
+        nursery = scenario.nursery.map(NurseryCheck.init)
         supply = example.map { SupplyCheck($0.supply) }
     }
 
@@ -104,6 +106,7 @@ package struct Judge: Sendable {
         for index in trips.indices { trips[index].advance(by: elapsed, in: plant, &verdicts) }
         for index in orders.indices { orders[index].advance(by: elapsed, in: plant, &verdicts) }
         supply?.advance(by: elapsed, in: plant, &verdicts)
+        for index in nursery.indices { nursery[index].advance(in: plant, &verdicts) }
     }
 
     package mutating func see(_ sighting: Sighting) {
@@ -160,6 +163,9 @@ package struct Judge: Sendable {
         guard wasOn != plant.isOn(relay) else { return }
         for index in protections.indices where protections[index].relay == relay {
             protections[index].switched(in: plant, &verdicts)
+        }
+        for index in nursery.indices where nursery[index].control.relay == relay {
+            nursery[index].switched(in: plant, &verdicts)
         }
         if isOn {
             if plant.example == nil { switching.started(relay, in: plant, &verdicts) }

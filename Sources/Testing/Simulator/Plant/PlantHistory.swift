@@ -25,6 +25,7 @@ package enum PlantBug: String, CaseIterable, Sendable {
     case tripsIgnored
     case removalNotAnnounced
     case storedValuesLost
+    case slowSensorsIgnored
     case relayReportsLost
     case oldStatesRepeated
     case faultDelayIgnored
@@ -59,7 +60,7 @@ package enum PlantBug: String, CaseIterable, Sendable {
     package var property: PlantProperty {
         switch self {
         case .coilStatesIgnored, .steadyLinesIgnored, .minimumTimeEndsDemand, .minimumTimeTooLong: .noHarm
-        case .currentValuesLost, .timerNotRenewed, .storedValuesLost: .noNeedlessSwitching
+        case .currentValuesLost, .timerNotRenewed, .storedValuesLost, .slowSensorsIgnored: .noNeedlessSwitching
         case .failedPollsIgnored: .trueTotals
         case .siteReadingsLost, .ruleStateLost, .factsNotSaved, .finishedWithoutDelivery, .deathsNotReported:
             .phoneIsRight
@@ -95,6 +96,7 @@ package enum PlantBug: String, CaseIterable, Sendable {
         case .tripsIgnored: .overload
         case .removalNotAnnounced: .removedRules
         case .storedValuesLost: .restartedGateway
+        case .slowSensorsIgnored: .restarts(seed: 1, boards: 1)
         case .interlockLost: .greenhouse
         }
     }
@@ -119,8 +121,10 @@ package struct PlantHistory: Sendable {
     /// One line for each broken property.
     package var faults: [String] { judge.violations.map(\.description) + failures.map(\.description) }
 
-    /// The random scenario of a seed, with one to four boards. Half of the seeds have an example site.
+    /// The random scenario of a seed, with one to four boards. Half of the seeds have an example site. Every tenth
+    /// has only restarts, and its own length.
     package static func scenario(seed: UInt64, minutes: Int = 10) -> PlantScenario {
+        if seed % 10 == 9 { return .restarts(seed: seed, boards: Int(seed / 10 % 3) + 1) }
         let example: ExampleSite? = [nil, .pumpHouse, nil, .coldStore, nil, .greenhouse][Int(seed / 6 % 6)]
         return .random(
             seed: seed, boards: [1, 2, 3, 2, 3, 4][Int(seed % 6)], length: .seconds(minutes * 60), example: example,

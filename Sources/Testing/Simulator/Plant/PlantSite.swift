@@ -1,4 +1,5 @@
 import Environment
+import GatewayCore
 import Model
 import Outputs
 import Plant
@@ -10,6 +11,8 @@ final class PlantSite {
     /// What a power cut leaves of a board, besides its ring.
     struct Board {
         var savedRules: [UInt8]?
+        /// The newest readings of quiet series, which the key-value store keeps when the ring has lost them.
+        var quietSeries: [LatestTable.Entry] = []
         /// The site file that it starts with.
         var edition = Edition.original
         /// The faults that the world has applied to it.
@@ -132,10 +135,11 @@ final class PlantSite {
     func configuration(of board: Int) -> GatewayConfiguration {
         let edition = boards[board].edition
         if let known = configurations[edition]?[board] { return known }
-        var tables = (rules(of: board) + (scenario.yard?.rules ?? "")).replacing(
-            "\nschedule ", with: "\ntime_zone = \"\(scenario.timeZone)\"\nschedule "
-        )
-        .split(separator: "\n\n")
+        var tables = (rules(of: board) + (scenario.yard?.rules ?? "") + (scenario.hasNursery ? Nursery.rules : ""))
+            .replacing(
+                "\nschedule ", with: "\ntime_zone = \"\(scenario.timeZone)\"\nschedule "
+            )
+            .split(separator: "\n\n")
         if scenario.hasSite || scenario.boards > 1 { tables.append("[cluster]\nkey_file = \"key\"") }
         if !scenario.hasSite {
             let host = scenario.hasExternalBroker ? "10.0.0.50" : "localhost"

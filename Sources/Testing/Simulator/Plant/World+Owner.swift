@@ -73,8 +73,14 @@ extension World {
         rules.exists = { [hasSite = rules.isSite] in $0.board == (hasSite ? Self.board(of: $0.series.device) : nil) }
         process.isCommon = rules.isCommon
         var catalogue = Catalogue(gateway: configuration.gateway.name)
-        catalogue.configured = { [configuration] series in
-            configuration.device(configuredAs: series.device.rawValue)?.policy.traits ?? SeriesTraits()
+        catalogue.configured = { [configuration, bug = site.bug] series in
+            var traits = configuration.device(configuredAs: series.device.rawValue)?.policy.traits ?? SeriesTraits()
+            // As the decoder of zigbee2mqtt declares a contact.
+            if series.description == Nursery.float.name {
+                traits.isSentOnChange = true
+                if bug != .slowSensorsIgnored { traits.reportInterval = .seconds(3600) }
+            }
+            return traits
         }
         rules.adopt(catalogue)
         for index in rules.relays.indices { site.bug?.damage(&rules.relays[index], at: site.plant.now) }

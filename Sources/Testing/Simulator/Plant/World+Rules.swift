@@ -93,6 +93,7 @@ extension World {
     func startRules(on gateway: SimulatedGateway, _ site: PlantSite) {
         guard let process = gateway.process else { return }
         site.note("g\(gateway.index) starts")
+        for entry in site.boards[gateway.index].quietSeries { process.core.recall(entry.stored, of: entry.owner) }
         let plan = process.core.ring.queryPlan(from: nil, to: nil, newestFirst: true, limit: 16_384, copies: true)
         for timed in plan.perform(on: gateway.disk, where: { _ in true }).readings.reversed() {
             process.core.recall(timed.stored)
@@ -210,6 +211,11 @@ extension World {
         step(gateway, duties: .handicap(handicap))
         guard process.ticks.isMultiple(of: 40) else { return }
         writeRules(of: gateway, process, site)
+        if site.scenario.hasNursery, let core: GatewayCore = gateway.core {
+            site.boards[gateway.index].quietSeries = (core.latest.allEntries + core.copiedLatest.allEntries).filter {
+                $0.stored.reading.series.description == Nursery.float.name
+            }
+        }
         if let recording: RuleRecording = site.recording {
             let status: [Condition] = conditions(of: gateway, process).sorted { $0.severity > $1.severity }
             let now: Timestamp = gateway.clock.timestamp(time, jitter: 0)
@@ -348,10 +354,13 @@ extension World {
             case .askRelay(let device): send(isOn: nil, to: device)
             case .askSensor(let series):
                 // The others cannot be asked.
-                guard series.device.rawValue == Plant.tank.sensor.name, let broker = site.sensors.broker,
-                    site.broker(for: gateway.index) == broker
-                else { break }
-                site.judge.ask(Plant.tank.sensor)
+                let sensor: Sensor? = [Plant.tank.sensor, Nursery.thermometer].first {
+                    $0.name.prefix { $0 != "/" } == series.device.rawValue
+                }
+                guard let sensor, let broker = site.sensors.broker, site.broker(for: gateway.index) == broker else {
+                    break
+                }
+                site.judge.ask(sensor)
             case .duties(let event): step(gateway, duties: event)
             case .answer(let ticket, let refusal):
                 if let order = process.orders.removeValue(forKey: ticket) {

@@ -34,7 +34,7 @@ struct SavedTimer: Sendable {
 /// The running timers of the alarms that are not active. The ring cannot tell them: it lacks the values within a
 /// `deadband`, the ends of values, and the times in which no gateway has listened.
 ///
-/// The saved form is three lists: holds, silences and outdated values. Earlier versions have only the first.
+/// The saved form is four lists: holds, silences, outdated values and devices. Those at the end may be missing.
 struct SavedTimers: Sendable {
     /// The entries of one alarm.
     struct Entries: Sendable {
@@ -52,13 +52,14 @@ struct SavedTimers: Sendable {
     var silences: [SavedTimer] = []
     /// The alarms that the ring's value would mislead, unless it is later than their `savedAt`. They have no time.
     var outdatedValues: [SavedTimer] = []
+    var devices: [DeviceSilences.Saved] = []
     /// The shortest `hold` or `silent` among them; `nil` if that is not known.
     var shortestLength: Duration?
 
-    var isEmpty: Bool { holds.isEmpty && silences.isEmpty && outdatedValues.isEmpty }
+    var isEmpty: Bool { holds.isEmpty && silences.isEmpty && outdatedValues.isEmpty && devices.isEmpty }
 
     func isSame(as other: SavedTimers) -> Bool {
-        holds.elementsEqual(other.holds) { $0.isSame(as: $1) }
+        devices == other.devices && holds.elementsEqual(other.holds) { $0.isSame(as: $1) }
             && silences.elementsEqual(other.silences) { $0.isSame(as: $1) }
             && outdatedValues.elementsEqual(other.outdatedValues) { $0.isSame(as: $1) }
     }
@@ -74,6 +75,7 @@ struct SavedTimers: Sendable {
 
     func write(to bytes: inout [UInt8]) {
         for list in [holds, silences, outdatedValues] { bytes.append(list: list) { $1.write(to: &$0) } }
+        if !devices.isEmpty { bytes.append(list: devices) { $1.write(to: &$0) } }
     }
 }
 
@@ -82,5 +84,7 @@ extension SavedTimers {
         holds = try SavedTimer.list(from: &reader)
         silences = try SavedTimer.list(from: &reader)
         outdatedValues = try SavedTimer.list(from: &reader)
+        guard !reader.isAtEnd else { return }
+        devices = try reader.list(limit: 2 * Limits.series, "devices") { try DeviceSilences.Saved(from: &$0) }
     }
 }

@@ -32,6 +32,9 @@ actor BrokerFeed {
     private let sessionLoss = Mutex<Task<Void, Never>?>(nil)
     private let hasReconnected = Atomic(false)
     private var sparkplug = SparkplugHost()
+    private var senders: SenderNews
+    /// A time since which the broker has run, by the stamps of this connection; `nil` if there was none.
+    nonisolated let runningSince: Mutex<Timestamp?> = Mutex(nil)
     private let discoveryLinks: DiscoveryLinks?
     private let site: SiteFeed?
     private let twins: TwinWatch
@@ -63,6 +66,7 @@ actor BrokerFeed {
         session = formerClient.map { "\(reader.key)/\($0)" } ?? reader.key
         self.routes = routes
         router = TopicRouter(routes: routes.map(\.topic), roster: roster)
+        senders = SenderNews(routes: routes, directory: directory)
         self.roster = roster
         self.directory = directory
         self.gateway = gateway
@@ -85,12 +89,16 @@ actor BrokerFeed {
     }
 
     /// Messages may have been missed. Takes effect before the next batch.
-    nonisolated func reconnected() { hasReconnected.store(true, ordering: .releasing) }
+    nonisolated func reconnected() {
+        runningSince.withLock { $0 = nil }
+        hasReconnected.store(true, ordering: .releasing)
+    }
 
     /// Replaces the routes for the next batch.
     func setRoutes(_ routes: [BrokerRoute]) {
         self.routes = routes
         router = TopicRouter(routes: routes.map(\.topic), roster: roster)
+        senders.setRoutes(routes)
     }
 
     /// Returns when no batch is being processed, so that earlier routes are no longer in use.
@@ -110,6 +118,7 @@ actor BrokerFeed {
         let stored = await findStored(batch, usesStamps: usesStamps)
         var work = BatchWork(messages: batch.messages.count)
         let times = await times(of: batch)
+        noteRun(of: batch, times: times)
         let found = route(batch, times: times, stored: stored, usesStamps: usesStamps, &work)
         let share = await share(found.claims, usesStamps: usesStamps, &work)
         await reader.received(times)
@@ -141,6 +150,22 @@ actor BrokerFeed {
         return MessageTime.all(of: batch, now: clock.now, timestamp: clock.timestamp, anchors: anchors)
     }
 
+    /// A stamp says since when its broker has counted the topic. A queued one may be of an earlier run.
+    private func noteRun(of batch: LinkBatch, times: [MessageTime]) {
+        var earliest: Timestamp?
+        for (index, time) in times.enumerated() where time.delay != nil && !batch.messages[index].isQueued {
+            guard let stamp: BrokerStamp = batch.messages[index].stamp?.stamp else { continue }
+            let counted: Int64 = max(0, stamp.uptime * 1000 - Int64(clamping: stamp.birth))
+            let since: Timestamp = time.timestamp.earlier(by: Microseconds(counted))
+            if earliest.map({ since.uptime < $0.uptime }) ?? true { earliest = since }
+        }
+        guard let earliest, !hasReconnected.load(ordering: .acquiring) else { return }
+        // The times of two messages of one topic differ by a rounding error.
+        runningSince.withLock {
+            if $0.map({ earliest.uptime.rawValue + 1_000_000 < $0.uptime.rawValue }) ?? true { $0 = earliest }
+        }
+    }
+
     /// Finds the routes and devices of the messages.
     private func route(
         _ batch: LinkBatch, times: [MessageTime], stored: Set<Int>, usesStamps: Bool, _ work: inout BatchWork
@@ -169,6 +194,7 @@ actor BrokerFeed {
             defer { directory.crashGuard.end(slot) }
             let routing = router.route(inbound.message)
             claimStamp(on: routing.idleRoutes)
+            senders.observe(inbound.message, routing, time: times[index], isOutdated: hasLostAddress)
             // The sensor has said `Online` at the new broker long before the old one misses it.
             if stored.contains(index) || hasLostAddress && inbound.message.hasWillPayload {
                 work.countDuplicate(routing.targets.first?.device ?? Ledger.unrouted)
@@ -317,7 +343,7 @@ actor BrokerFeed {
             if claim.inbound.isFurtherCopy { continue }
             if decision == .duplicate, claim.inbound.stamp != nil, claim.inbound.isRedelivery || !reader.isShared {
                 if share.repeated.insert(claim.place).inserted { work.countDuplicate(claim.device ?? Ledger.unrouted) }
-            } else if reader.isShared {
+            } else if reader.isShared, !claim.route.topic.isImplied || claim.inbound.message.presence == nil {
                 devicesOnPeers.formUnion(claim.deaths + [claim.device].compactMap(\.self))
                 let mayDropValues =
                     claim.route.device.rules.mayDropValues || claim.readers.contains(where: \.rules.mayDropValues)
@@ -353,6 +379,8 @@ actor BrokerFeed {
                 isQueued: claim.time.isQueued,
                 delay: claim.time.delay, rules: part?.rules ?? route.device.rules)
             message.isStoredElsewhere = part?.isStoredElsewhere
+            message.isImplied = route.topic.isImplied
+            message.mayBeReplay = senders.replay.mayInclude(inbound.message, at: claim.time.timestamp.uptime)
             message.takenOverAt = takenOverAt
             message.retainedSince = claim.time.retainedSince
             work.add(message, at: place, for: device, on: route)

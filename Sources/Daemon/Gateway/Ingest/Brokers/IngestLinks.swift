@@ -118,6 +118,16 @@ final class IngestLinks: Sendable {
         entries.withLock { $0[broker]?.feed }?.possibleDuplicates.load(ordering: .relaxed) ?? 0
     }
 
+    /// See ``BrokerFeed/runningSince``.
+    func runningSince(_ broker: String) -> Timestamp? {
+        entries.withLock { $0[broker]?.feed }?.runningSince.withLock(\.self)
+    }
+
+    /// The filters of a broker that the configuration does not name.
+    func impliedFilters(_ broker: String) -> Set<String> {
+        entries.withLock { $0[broker]?.routes }?.value.impliedSubscriptions ?? []
+    }
+
     subscript(broker: String) -> IngestLink? { entries.withLock { $0[broker]?.link } }
 
     func remove(_ broker: String) async {
@@ -335,7 +345,7 @@ extension IngestLinks.Context {
         discoveryLinks?.setDiscoversDevices(discovers, at: broker)
         return try configuration.routes(from: broker) {
             discoveryLinks?.catalog($0, at: BrokerConfiguration.feed(of: broker)) ?? DeviceCatalog($0)
-        }
+        }.includingImplied
     }
 }
 

@@ -1,0 +1,48 @@
+import Devices
+import GatewaySetup
+import Model
+
+/// Finds in the messages of one broker which devices and bridges are online. Each gateway must know that, whichever one
+/// stores the message.
+struct SenderNews {
+    private let directory: DeviceDirectory
+    /// The routes behind each zigbee2mqtt, by the topic of its state.
+    private var bridges: [String: (base: String, routes: [BrokerRoute])] = [:]
+    private(set) var replay: BridgeReplay = BridgeReplay()
+
+    init(routes: [BrokerRoute], directory: DeviceDirectory) {
+        self.directory = directory
+        setRoutes(routes)
+    }
+
+    mutating func setRoutes(_ routes: [BrokerRoute]) {
+        bridges = [:]
+        for route in routes where !route.topic.isImplied {
+            guard let base: String = route.bridgeBase else { continue }
+            bridges[Zigbee2MQTTTopic.stateTopic(ofBridge: base), default: (base, [])].routes.append(route)
+        }
+    }
+
+    /// - Parameter isOutdated: `true` at a broker that the senders have left.
+    mutating func observe(_ message: Message, _ routing: TopicRouter.Routing, time: MessageTime, isOutdated: Bool) {
+        // It runs for each message, and all these payloads end with `e` or `}`.
+        guard message.payload.count < 24, [UInt8(ascii: "e"), UInt8(ascii: "}")].contains(message.payload.last),
+            !isOutdated
+        else { return }
+        if let isOnline: Bool = message.presence {
+            for device in routing.targets.map(\.device) + routing.strangers { directory.setOnline(isOnline, device) }
+        } else if let (base, routes) = bridges[message.topic], message.hasWillPayload || message.hasBirthPayload {
+            let isOnline: Bool = message.hasBirthPayload
+            if isOnline, let birth: Timestamp = message.isRetained ? time.retainedSince : time.timestamp {
+                replay.noteBirth(of: base, at: birth.uptime)
+            }
+            directory.report(devices(of: routes).map { .bridge($0, isOnline: isOnline, time.timestamp) })
+        }
+    }
+
+    /// Several entries may have the id `{device}`, so those of other products are among the result.
+    private func devices(of routes: [BrokerRoute]) -> [DeviceID] {
+        let ids: Set<String> = Set(routes.map(\.topic.id))
+        return directory.all.filter { ids.contains($0.id.rawValue) || ids.contains($0.entry.pattern) }.map(\.id)
+    }
+}
