@@ -672,6 +672,7 @@ components:
         offset: { type: [integer, 'null'] }
         device_t: { type: integer }
         site: { type: string, description: 'In /v1/query: the name of the site, if the series carries it' }
+        state: { enum: [current, overdue, old, silent, failed, offline], description: 'In /v1/latest and its events: whether the value holds' }
         ended_t: { type: integer, description: 'In /v1/latest and its events: when the device has ended the value. The quality is stale then' }
         history: { type: array, items: { type: number } }
         interval_ms: { type: integer, description: 'With history: the longest usual time between two readings' }
@@ -1159,7 +1160,6 @@ components:
         name: { type: [string, 'null'] }
         role: { type: string, description: 'main, other or diagnostic' }
         max_hold_s: { type: [number, 'null'], description: 'Null if the interval of the readings decides' }
-        report_interval_s: { type: number, description: 'For Zigbee and for devices that declare their sleep' }
         label: { type: string, description: 'The plain name of the metric, for where name is null' }
         flag_words: { type: array, items: { type: string }, description: 'For false and for true' }
         display_unit: { type: string, description: 'If people read another unit, such as kWh for Wh' }

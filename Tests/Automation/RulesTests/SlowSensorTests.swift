@@ -82,6 +82,17 @@ import Testing
         #expect(rules.levels["heater"] == true)
     }
 
+    @Test func `a peer that has listened ends the doubt of a reconnection`() {
+        var rules = heating()
+        rules.step(.inputs([.reconnected(air, rules.timestamp)]))
+        rules.answer("heater", isOn: false)
+        let value = Observation(source: SiteSeries(rules.reading(10).series), value: .number(10), time: .seconds(20))
+        let bytes = RuleMessage.header(.unbroken, run: 7, now: rules.now) + RuleMessage.body(of: [value])
+        rules.step(.message(bytes, from: "south"))
+        rules.run(10)
+        #expect(rules.levels["heater"] == true)
+    }
+
     @Test(arguments: [false, true]) func `a periodic value starts a relay after the wait, unless it has ended`(
         hasEnded: Bool
     ) {

@@ -230,7 +230,7 @@ struct Zigbee2MQTTDecoderTests {
     @Test(
         "messages without readings are rejected with their reason",
         arguments: [
-            ("zigbee2mqtt/a", " ", ["empty: empty payload"]),
+            ("zigbee2mqtt/a", " ", ["empty: payload of 1 bytes of white space"]),
             ("zigbee2mqtt/a", #"{"temperature":null}"#, []),
             ("zigbee2mqtt/a", #"{"action":"","battery":5}"#, ["battery=5.0 %"]),
             ("zigbee2mqtt/a", #"{"a":1,"last_seen":"soon"}"#, ["a=1.0", "wrong-type: $.last_seen: not a time"]),

@@ -12,7 +12,6 @@ package struct MeaningDocument: Document {
     package var name: String?
     package var role = ""
     package var longestHold: Double?
-    package var reportInterval: Double?
     package var label = ""
     package var flagWords: [String]?
     package var displayUnit: String?
@@ -35,7 +34,6 @@ package struct MeaningDocument: Document {
         member("name", &name)
         member("role", &role, "main, other or diagnostic")
         member("max_hold_s", &longestHold, "Null if the interval of the readings decides")
-        member.ifPresent("report_interval_s", &reportInterval, "For Zigbee and for devices that declare their sleep")
         member("label", &label, "The plain name of the metric, for where name is null")
         member.ifPresent("flag_words", &flagWords, "For false and for true")
         member.ifPresent("display_unit", &displayUnit, "If people read another unit, such as kWh for Wh")

@@ -76,7 +76,7 @@ function problems() {
   const silent = shown.filter(device => isSilent(device) && !hasCondition(device.id, "device-stale") && !device.readings.some(isFromDeadGateway));
   if (silent.length) {
     const [first] = silent, isOne = silent.length === 1;
-    const state = offlineReport(first) ? "is offline" : `has been silent for ${duration(now() - lastHeard(first))}`;
+    const state = isOffline(first) ? "is offline" : `has been silent for ${duration(now() - lastHeard(first))}`;
     found.push({
       key: "silent", tone: "warn", href: isOne ? deviceLink(first) : link("devices"),
       text: isOne ? `${first.name} ${state}` : `${number(silent.length)} devices have stopped reporting`,

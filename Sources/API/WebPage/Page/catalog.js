@@ -169,25 +169,12 @@ const isPeriodic = reading => typeof reading.value === "number" && meanings.valu
   && (meaningOf(reading)?.max_hold_s ?? 0) * SECOND <= DAY;
 
 /**
- * Three readings are missing. The margin covers the delay of events.
- * @param {Reading} reading
- */
-function isOverdue(reading) {
-  const usual = reading.interval_ms == null ? 6 * HOUR : 3 * reading.interval_ms + 30 * SECOND;
-  // Sensors on a battery report changes at once, and otherwise seldom.
-  const declared = 3 * (meaningOf(reading)?.report_interval_s ?? 0) * SECOND;
-  // Without a connection, nothing is known about later readings.
-  return isPeriodic(reading) && (model.lostAt || now()) - reading.t > Math.max(usual, declared);
-}
-
-/**
- * The reading by which a device, or its broker for it, has said that it is offline, unless a measurement has followed.
+ * The gateway has ended its values, or the broker retains its last will.
  * @param {Device} device
  */
-function offlineReport({ id, readings }) {
-  const report = readings.find(({ metric, value }) => value === false && (["online", "availability"].includes(metric) || id === "bridge" && metric === "state"));
-  return report && !readings.some(reading => isPeriodic(reading) && reading.quality !== "stale" && reading.t > report.t + 5 * SECOND) ? report : undefined;
-}
+const isOffline = ({ id, readings }) => readings.some(({ state, metric, value, t }) => state === "offline"
+  || value === false && (["online", "availability"].includes(metric) || id === "bridge" && metric === "state")
+    && !readings.some(reading => isPeriodic(reading) && reading.state === "current" && reading.t > t));
 
 /** @param {Reading} reading */
 function isFromDeadGateway(reading) {
@@ -198,19 +185,15 @@ function isFromDeadGateway(reading) {
  * Whether a value may no longer be true.
  * @param {Reading} reading
  */
-function isStale(reading) {
-  return model.lostAt > 0 || ["stale", "bad"].includes(reading.quality) || isOverdue(reading) || isFromDeadGateway(reading)
-    || hasCondition(reading.device, "device-stale");
-}
+const isStale = reading => model.lostAt > 0 || reading.state !== "current";
 
 /** @param {string} subject @param {string} code */
 const hasCondition = (subject, code) => model.status?.conditions.some(found => found.subject === subject && found.code === code) ?? false;
 
 /** @param {Device} device */
 function isSilent(device) {
-  if (hasCondition(device.id, "device-stale") || offlineReport(device)) return true;
-  const periodic = device.readings.filter(isPeriodic), t = lastHeard(device);
-  return periodic.length > 0 && periodic.every(reading => isOverdue({ ...reading, t }));
+  if (hasCondition(device.id, "device-stale") || isOffline(device)) return true;
+  return device.readings.some(({ state }) => state === "silent") && device.readings.filter(isPeriodic).every(({ state }) => state !== "current");
 }
 
 /**
@@ -227,11 +210,11 @@ const hasLowBattery = device => device.readings.some(reading => reading.metric =
 function troubleOf(device) {
   if (hasCondition(device.id, "device-unreadable") || hasCondition(device.id, "device-rejected")) return "Messages unreadable";
   if (device.readings.some(isFromDeadGateway)) return "Its gateway is down";
-  if (offlineReport(device)) return "Offline";
+  if (isOffline(device)) return "Offline";
   if (isSilent(device)) return device.readings.length ? `Silent for ${duration(now() - lastHeard(device))}` : "Silent";
   if (device.readings.some(reading => reading.quality === "bad")) return "Reports a bad value";
   if (hasLowBattery(device)) return "Battery low";
-  const overdue = device.readings.find(reading => reading.interval_ms != null && isOverdue(reading));
+  const overdue = device.readings.find(reading => reading.interval_ms != null && reading.state === "overdue");
   return overdue ? `${labelOf(overdue, device.settings)} is ${duration(now() - overdue.t)} old` : "";
 }
 

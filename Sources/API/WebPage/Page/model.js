@@ -53,8 +53,8 @@ function updateLatest(readings) {
     const known = latest.value?.get(seriesKey(reading, reading.gateway)) ?? latest.value?.get(seriesKey(reading, site.value?.name));
     if (!known) {
       latest.expire(SECOND + (latest.value?.size ?? 0));
-    } else if (reading.ended_t && known.log === reading.log && known.offset === reading.offset) {
-      Object.assign(known, { quality: reading.quality, ended_t: reading.ended_t });
+    } else if (known.log === reading.log && known.offset === reading.offset) {
+      Object.assign(known, { quality: reading.quality, state: reading.state, ended_t: reading.ended_t });
     } else if (known.log === reading.log ? Number(reading.offset) > Number(known.offset) : reading.t >= known.t) {
       const history = typeof reading.value === "string" ? [] : [...known.history ?? [], +reading.value].slice(-TREND_LENGTH);
       Object.assign(known, reading, { gateway: known.gateway, history, ended_t: reading.ended_t, retained: false, receivedAt: performance.now() });

@@ -5,7 +5,7 @@
 /** @typedef {API.Session} Session */
 /**
  * @typedef {{device: string, metric: string, gateway: string, node?: string, unit?: string, t: number, value: number | boolean | string,
- *   quality: string, log?: string, offset?: number, history?: number[], interval_ms?: number, retained?: boolean,
+ *   quality: string, state?: string, log?: string, offset?: number, history?: number[], interval_ms?: number, retained?: boolean,
  *   ended_t?: number, receivedAt?: number}} Reading
  */
 /** @typedef {API.Meaning} Meaning */

@@ -20,11 +20,15 @@ actor LiveUpdates {
         var values = JSONWriter()
         let core = snapshot.core
         let all = source.context.newestValues(of: core, node: snapshot.node)
-        let changed = all.filter { sent?.contains(ReadingPosition($0)) == false }.shuffled()
-        sent = Set(all.map(ReadingPosition.init)).subtracting(changed.dropFirst(Self.limit).map(ReadingPosition.init))
+        let states: ShownStates = await source.context.states(of: all, in: core)
+        func position(_ value: NewestValue) -> ReadingPosition { ReadingPosition(value, in: states[value]) }
+        let changed = all.filter { sent?.contains(position($0)) == false }.shuffled()
+        sent = Set(all.map(position)).subtracting(changed.dropFirst(Self.limit).map(position))
         values.array { json in
             // Events name the gateway that has stored a reading.
-            for value in changed.prefix(Self.limit) { value.write(to: &json, site: nil, clock: core.ring.clock) }
+            for value in changed.prefix(Self.limit) {
+                value.write(to: &json, in: states[value], site: nil, clock: core.ring.clock)
+            }
         }
         let versions = [
             "status": snapshot.digest, "alarms": await source.rules.revision,
@@ -37,15 +41,15 @@ actor LiveUpdates {
     }
 }
 
-/// Identifies a reading among all logs. Its end is news too.
+/// Identifies a reading among all logs. A change of its state is news too.
 private struct ReadingPosition: Hashable {
     private let log: LogID
     private let offset: Offset
-    private let hasEnded: Bool
+    private let state: ShownStates.State
 
-    init(_ value: NewestValue) {
+    init(_ value: NewestValue, in state: ShownStates.State) {
         log = value.entry.stored.log
         offset = value.entry.stored.offset
-        hasEnded = value.endedAt != nil
+        self.state = state
     }
 }

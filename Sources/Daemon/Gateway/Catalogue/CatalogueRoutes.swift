@@ -39,7 +39,6 @@ struct CatalogueRoutes: Sendable {
                 $0.name = entry.meaning.name
                 $0.role = entry.role.rawValue
                 $0.longestHold = entry.meaning.longestHold?.inSeconds
-                $0.reportInterval = entry.meaning.reportInterval?.inSeconds
                 $0.label = entry.label
                 $0.flagWords = entry.type == .flag ? PlainWords.states(of: entry.metric) : nil
                 $0.rank = series.rank

@@ -2,7 +2,10 @@ import Catalogue
 import ConnectorKit
 import Devices
 import Environment
+import GatewayCore
+import Membership
 import Model
+import RingLog
 import Rules
 import TOMLConfiguration
 
@@ -19,6 +22,41 @@ extension GatewayContext {
             return SeriesMeaning(of: series, isNumber: isNumber, declared: catalogue.traits(of: series, on: board))
         }
         return traits
+    }
+
+    /// - Parameter values: Newest values of this `core`.
+    func states(of values: [NewestValue], in core: GatewayCore) async -> ShownStates {
+        let items: [NativeBatch.Item] = values.map { NativeBatch.Item($0.entry.stored, clock: core.ring.clock) }
+        let isConfirmed: @Sendable (DeviceID) -> Bool = await confirmedSilences(among: Set(items.map(\.series.device)))
+        let silent: Set<Series> = await silentSeries(among: items, countsPeers: true, isConfirmed: isConfirmed)
+        return ShownStates(of: values, in: core, silent: silent, now: clock.timestamp.wall) { [self, catalogue] value in
+            let series: Series = value.reading.series
+            guard case .number = value.reading.value, !series.device.isReport else { return nil }
+            let meaning = SeriesMeaning(
+                of: series, declared: catalogue.traits(of: series, on: board(of: series.device, storedBy: value.owner)))
+            // A battery level may come once a day, and a held value only when it changes.
+            let isPeriodic: Bool = meaning.role != .diagnostic && meaning.longestHold ?? .zero <= .seconds(86_400)
+            return isPeriodic ? meaning.reportInterval ?? .zero : nil
+        }
+    }
+
+    /// Returns a test for the devices whose messages need not give readings. Such a device is silent only if the
+    /// gateway that reads it says so.
+    ///
+    /// - Parameter polledByPeers: The ids of the `[[device]]` elements that another gateway reads.
+    func confirmedSilences(among devices: Set<DeviceID>, polledByPeers: [String] = []) async
+        -> @Sendable (DeviceID) -> Bool
+    {
+        let (conditions, members) = await core.read {
+            ($0.conditionsOfPeers, $0.cluster?.membership.presentMembers ?? 1)
+        }
+        var named: Set<String> = Set(conditions.filter { $0.code == ConditionKind.deviceStale.code }.map(\.subject))
+        guard members > 1, !named.contains(Condition.others) else { return { _ in true } }
+        for device in devices {
+            guard let entry = directory[device], !polledByPeers.contains(entry.pattern) else { continue }
+            if await entry.device.health.isStale { named.insert(device.rawValue) }
+        }
+        return { [named] in named.contains($0.rawValue) }
     }
 
     /// - Parameters:

@@ -17,22 +17,29 @@ struct LatestValues: Sendable {
         let globs = context.catalogue.resolvingNames(in: globs)
         await context.peerValues.refresh()
         let (retained, core) = (await context.retainedReadings(globs), await context.core.read { $0 })
-        return try await serializer.run { latest(globs, history: history, retained: retained, core) }
+        let values: [NewestValue] = try await serializer.run {
+            let entries: [LatestTable.Entry] = context.entries(of: core, matching: globs, values: history)
+            return context.newestValues(of: core, among: entries, node: context.node)
+        }
+        let states: ShownStates = await context.states(of: values, in: core)
+        return try await serializer.run {
+            document(values, states, retained: retained, withHistory: history > 0, clock: core.ring.clock)
+        }
     }
 
-    private func latest(_ globs: [Glob], history: Int, retained: [Reading], _ core: GatewayCore) -> [UInt8] {
-        let entries = context.entries(of: core, matching: globs, values: history)
-        let clock = core.ring.clock
+    private func document(
+        _ values: [NewestValue], _ states: ShownStates, retained: [Reading], withHistory: Bool, clock: ClockTable
+    ) -> [UInt8] {
         let site = context.names.name
-        let retained: [Reading] = Self.later(of: retained, than: entries.map(\.stored.reading), clock: clock)
+        let retained: [Reading] = Self.later(of: retained, than: values.map(\.reading), clock: clock)
         let replaced: Set<Series> = Set(retained.map(\.series))
         let own = LogOwners.Owner(node: context.node, name: context.name)
-        var json = JSONWriter(reserving: entries.count * (160 + 8 * history))
+        var json = JSONWriter(reserving: values.count * (withHistory ? 320 : 180))
         json.array { json in
             for reading in retained { reading.writeRetained(to: &json, owner: own, clock: clock) }
-            for value in context.newestValues(of: core, among: entries, node: context.node) {
+            for value in values {
                 if replaced.contains(value.reading.series), value.isOfSite || value.entry.owner == nil { continue }
-                value.write(to: &json, site: site, clock: clock, withHistory: history > 0)
+                value.write(to: &json, in: states[value], site: site, clock: clock, withHistory: withHistory)
             }
         }
         return json.bytes
@@ -89,7 +96,7 @@ extension GatewayContext {
 
 /// Makes large documents one at a time, so that many pages leave a thread for commits and `/healthz`.
 private actor Serializer {
-    func run(_ body: @Sendable () -> [UInt8]) throws -> [UInt8] {
+    func run<Result: Sendable>(_ body: @Sendable () -> Result) throws -> Result {
         try Task.checkCancellation()
         return body()
     }

@@ -57,8 +57,8 @@ package struct LatestTable: Sendable {
 
         /// The longest gap is left out, as it may be an outage.
         var interval: UInt32? {
-            let known = [gaps.x, gaps.y, gaps.z, gaps.w].filter { $0 > 0 }.sorted()
-            return known.count > 2 ? known.dropLast().last : nil
+            guard gaps.z > 0 else { return nil }
+            return max(min(gaps.lowHalf.max(), gaps.highHalf.max()), gaps.lowHalf.min(), gaps.highHalf.min())
         }
     }
 
@@ -187,7 +187,7 @@ package struct LatestTable: Sendable {
 
     /// In no particular order, and without their last values.
     package var allEntries: [Entry] {
-        rows.map { Entry(stored: $0.stored, owner: $0.owner, arrival: $0.arrival, history: [], interval: nil) }
+        rows.map { Entry(stored: $0.stored, owner: $0.owner, arrival: $0.arrival, history: [], interval: $0.interval) }
     }
 
     /// The ends of series of the table. That of an object becomes one for each of its members.

@@ -11,6 +11,8 @@ package struct NewestValue: Sendable {
     package let isOfSite: Bool
     /// When its source has ended the value; `nil` if it has not.
     package let endedAt: UnixTime?
+    /// `true` if all values of its device have ended, as by a last will.
+    package let isOffline: Bool
 
     package var reading: Reading { entry.stored.reading }
 }
@@ -46,9 +48,11 @@ extension GatewayCore {
             var relevant =
                 isOfSite ? [ends] + endsOfPeers.values : [entry.owner.map { endsOfPeers[$0] ?? ValueEnds() } ?? ends]
             if entry.arrival == nil, isOfSite || entry.owner == nil { relevant.append(earlierEnds) }
+            let later: [ValueEnd] = relevant.flatMap { $0.ends(after: entry.stored.reading, clock: clock) }
             return NewestValue(
                 entry: entry, owner: owners[entry], isOfSite: isOfSite,
-                endedAt: relevant.compactMap { $0.time(after: entry.stored.reading, clock: clock) }.min())
+                endedAt: later.map { clock.time(of: $0.timestamp).time }.min(),
+                isOffline: later.contains { $0.metric == nil })
         }
         var ofSite: [Series: LatestTable.Entry] = [:]
         var others: [NewestValue] = []

@@ -25,13 +25,13 @@ struct ValueEnds: Sendable {
 
     mutating func remove(_ devices: Set<DeviceID>) { stamps = stamps.filter { !devices.contains($0.key.device) } }
 
-    /// The time of an end that is later than the reading; `nil` if there is none.
-    func time(after reading: Reading, clock: ClockTable) -> UnixTime? {
-        guard !stamps.isEmpty else { return nil }
-        let candidates = [reading.series.metric, nil].compactMap {
-            stamps[Key(device: reading.series.device, metric: $0)]
-        }
-        return candidates.filter { reading.precedes($0, clock) }.map { clock.time(of: $0).time }.min()
+    /// The ends that concern the reading, and are later.
+    func ends(after reading: Reading, clock: ClockTable) -> [ValueEnd] {
+        guard !stamps.isEmpty else { return [] }
+        let device: DeviceID = reading.series.device
+        return [reading.series.metric, nil].compactMap { metric in
+            stamps[Key(device: device, metric: metric)].map { ValueEnd(of: device, metric: metric, at: $0) }
+        }.filter { reading.precedes($0.timestamp, clock) }
     }
 }
 

@@ -32,7 +32,10 @@ extension NewestValue {
     /// - Parameters:
     ///   - site: The name that a series of the site gets in place of its gateway's.
     ///   - withHistory: `true` adds the last values of the series, and their interval.
-    package func write(to json: inout JSONWriter, site: String?, clock: ClockTable, withHistory: Bool = false) {
+    package func write(
+        to json: inout JSONWriter, in state: ShownStates.State, site: String?, clock: ClockTable,
+        withHistory: Bool = false
+    ) {
         var stored = entry.stored
         if endedAt != nil, reading.quality != .bad {
             let stale = Reading(
@@ -43,6 +46,7 @@ extension NewestValue {
         let name = isOfSite ? site ?? owner.name : owner.name
         json.object { json in
             stored.writeMembers(to: &json, owner: LogOwners.Owner(node: owner.node, name: name), clock: clock)
+            json.member("state", state.rawValue)
             if let endedAt { json.member("ended_t", endedAt.rawValue) }
             guard withHistory else { return }
             if let interval = entry.interval { json.member("interval_ms", interval) }
@@ -68,6 +72,7 @@ extension Reading {
             json.member("quality", quality.jsonName)
             json.member("gateway", owner.name)
             json.member("node", owner.node.description)
+            json.member("state", ShownStates.State.old.rawValue)
             json.member("retained", true)
         }
     }

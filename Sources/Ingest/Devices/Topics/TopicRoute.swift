@@ -6,8 +6,8 @@ package struct TopicRoute: Hashable, Sendable {
     /// A fixed id, or a pattern with `{device}` that creates one device for each name in the messages.
     package let id: String
     package let naming: DeviceNaming
-    /// `true` if no configuration names the topic. It has a will or answers, so it creates no device, and only an answer
-    /// can give readings.
+    /// `true` if no configuration names the topic. It has a will or answers, so it creates no device, and only an
+    /// answer can give readings.
     package var isImplied: Bool = false
     private let pattern: DevicePattern?
 

@@ -115,26 +115,14 @@ final class SiteSink: SessionSink {
         return session
     }
 
-    /// A device whose messages need not give readings is silent only if the gateway that reads it says so.
     private func silentSeries(among items: [NativeBatch.Item]) async -> Set<Series> {
         let context = site.context
-        let (conditions, members) = await context.core.read {
-            ($0.conditionsOfPeers, $0.cluster?.membership.presentMembers ?? 1)
-        }
-        let named = Set(conditions.filter { $0.code == ConditionKind.deviceStale.code }.map(\.subject))
         let configuration = context.configuration
         let polledByPeers = configuration.devices.filter { device in
             configuration.duty(of: device).map { !site.duties.machine.holds($0.id) } ?? false
         }.map(\.id)
-        var staleHere: Set<DeviceID> = []
-        for device in Set(items.map(\.series.device)) {
-            guard let entry = context.directory[device], !polledByPeers.contains(entry.pattern) else { continue }
-            if await entry.device.health.isStale { staleHere.insert(device) }
-        }
-        let isConfirmed = { (device: DeviceID) in
-            members == 1 || staleHere.contains(device) || named.contains(device.rawValue)
-                || named.contains(Condition.others)
-        }
+        let isConfirmed: @Sendable (DeviceID) -> Bool = await context.confirmedSilences(
+            among: Set(items.map(\.series.device)), polledByPeers: polledByPeers)
         var silent = await context.silentSeries(among: items, countsPeers: true, isConfirmed: isConfirmed)
         // Neither do the readings of series that are left out, or that still linger, show here.
         if !upload.filter.includesAll || upload.linger > .seconds(1) {
