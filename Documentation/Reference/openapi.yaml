@@ -1258,7 +1258,7 @@ components:
         t: { type: integer, description: 'When the value was last known to hold' }
     RelaysRelay:
       type: object
-      required: [device, gateway, reported, wanted, reason, obstacle, protection, failed, override_until_t, inputs]
+      required: [device, gateway, reported, wanted, reason, obstacle, protection, failed, override_until_t, timer, timer_s, inputs]
       properties:
         device: { type: string }
         gateway: { type: string, description: 'The one that switches it' }
@@ -1269,6 +1269,8 @@ components:
         protection: { type: [string, 'null'], description: 'Why a protection keeps it off' }
         failed: { type: boolean, description: 'It has a failure that a person can reset' }
         override_until_t: { type: [integer, 'null'] }
+        timer: { anyOf: [{ enum: ['covey', 'own', 'unsupported'] }, { type: 'null' }], description: 'Who sets its dead man''s timer. Null or unsupported: it stays on without a gateway' }
+        timer_s: { type: [number, 'null'], description: 'The length of the timer that Covey sets' }
         inputs: { type: array, items: { $ref: '#/components/schemas/RelaysInput' }, description: 'Up to 16 values of its controls, protections and alarms' }
     Reload:
       type: object

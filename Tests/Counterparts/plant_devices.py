@@ -112,6 +112,7 @@ def run_relay(client, name, address, will, words, on_online=lambda: None):
 def tasmota(name, address, password, flash, delay, level):
     flash = pathlib.Path(flash)
     pulse_time = int(flash.read_text()) if flash.exists() else 0
+    timed_power = threading.Timer(0, print)
 
     def seconds():
         return pulse_time / 10 if pulse_time <= 111 else pulse_time - 100
@@ -127,14 +128,25 @@ def tasmota(name, address, password, flash, delay, level):
         publish(f"stat/{name}/POWER", word())
 
     def on_message(message):
-        nonlocal pulse_time
+        nonlocal pulse_time, timed_power
         command = message.topic.rpartition("/")[2].upper()
         if command == "PULSETIME1":
-            if pulse_time != int(message.payload):
-                flash.write_bytes(message.payload)
-            pulse_time = int(message.payload)
-            relay.set_timer(seconds())
+            if message.payload:
+                if pulse_time != int(message.payload):
+                    flash.write_bytes(message.payload)
+                pulse_time = int(message.payload)
+                relay.set_timer(seconds())
             publish(f"stat/{name}/RESULT", json.dumps({"PulseTime1": {"Set": pulse_time, "Remaining": pulse_time}}))
+        elif command == "TIMEDPOWER":
+            publish(f"stat/{name}/RESULT", json.dumps({"TimedPower": "Empty"}))
+        elif command == "TIMEDPOWER1":
+            # No other command ends this timer.
+            timed_power.cancel()
+            if message.payload:
+                timed_power = threading.Timer(int(message.payload) / 1000, relay.expire)
+                timed_power.start()
+                relay.switch(True, seconds())
+                publish_power()
         elif command == "STATE":
             publish_state(f"stat/{name}/RESULT")
         elif command == "POWER":

@@ -48,6 +48,8 @@ package struct MQTTOutput: Hashable, Sendable {
     package var customReport: Report?
     /// The device switches off by itself this long after the last `on`. It has whole seconds.
     package var deadManTimer: Duration?
+    /// `true` if the owner wants no ``defaultTimer``.
+    package var declinesTimer: Bool = false
     package var timeout = Duration.seconds(5)
     /// `true` if no other gateway sends commands to the device.
     package var isExclusive = false
@@ -76,7 +78,7 @@ package struct MQTTOutput: Hashable, Sendable {
     }
 
     /// The command topic without its last level.
-    private var base: String { String(topic[..<(topic.lastIndex(of: "/") ?? topic.endIndex)]) }
+    var base: String { String(topic[..<(topic.lastIndex(of: "/") ?? topic.endIndex)]) }
 
     /// Empty if they do not follow from the command topic.
     package var reports: [Report] {
@@ -111,7 +113,7 @@ package struct MQTTOutput: Hashable, Sendable {
     package var stateKey: String { endpoint.map { "state_" + $0 } ?? "state" }
 
     /// The beginning of a Tasmota's topics with `stat` for answers, or `tele` for periodic messages.
-    private func tasmotaPrefix(_ word: Substring) -> String? {
+    func tasmotaPrefix(_ word: Substring) -> String? {
         var levels = base.split(separator: "/", omittingEmptySubsequences: false)
         guard dialect == .tasmota, let prefix = levels.firstIndex(of: "cmnd") else { return nil }
         levels[prefix] = word
@@ -137,12 +139,13 @@ package struct MQTTOutput: Hashable, Sendable {
     }
 
     /// A Shelly notifies only of changes, but answers each request here.
-    private var answerTopic: String? { dialect == .shelly ? "\(shellySource)/rpc" : nil }
+    var answerTopic: String? { dialect == .shelly ? "\(shellySource)/rpc" : nil }
 
     /// All topics that tell of the device's state.
     package var topics: [String] {
         let reported = reports.map(\.topic)
-        let further: [String?] = [willTopic, answerTopic, warningTopic] + energyMonitorTopics
+        let further: [String?] =
+            [willTopic, answerTopic, warningTopic] + energyMonitorTopics + Array(timerTopics.dropFirst())
         return reported + further.compactMap(\.self).filter { !reported.contains($0) }
     }
 
@@ -220,26 +223,7 @@ package struct MQTTOutput: Hashable, Sendable {
         return command == "POWER" ? 1 : Int(command.dropFirst("POWER".count))
     }
 
-    /// The message that must precede each `on`; `nil` if there is none. Tasmota keeps the length of its timer as a
-    /// setting.
-    package var timerSetting: (topic: String, payload: String)? {
-        guard let seconds = deadManTimer?.components.seconds, let relay = tasmotaRelay else { return nil }
-        // PulseTime counts tenths of a second up to 111, and above that seconds plus 100.
-        return ("\(base)/PulseTime\(relay)", "\(seconds <= 11 ? seconds * 10 : seconds + 100)")
-    }
-
-    /// The timer whose renewals a Shelly reports; `nil` for other relays.
-    package var reportedTimer: DeadManTimer? {
-        guard dialect == .shelly, let deadManTimer else { return nil }
-        return DeadManTimer(topicPrefix: base + "/", channel: channel, seconds: deadManTimer.components.seconds)
-    }
-
-    /// The message that takes ``timerSetting`` back; `nil` if the device keeps no timer, or must keep it.
-    package var timerRemoval: (topic: String, payload: String)? {
-        deadManTimer == nil ? tasmotaRelay.map { ("\(base)/PulseTime\($0)", "0") } : nil
-    }
-
-    private func shellyRequest(_ method: String, id: UInt32, parameters: String) -> String {
+    func shellyRequest(_ method: String, id: UInt32, parameters: String) -> String {
         #"{"id":\#(id),"src":\#(Escaped.json(shellySource)),"method":"\#(method)","params":\#(parameters)}"#
     }
 

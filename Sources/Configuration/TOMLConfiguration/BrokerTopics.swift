@@ -42,7 +42,8 @@ package struct BrokerTopics {
     static func filters(of source: MQTTSource) -> [String] {
         guard let output = source.commands else { return source.subscriptions }
         let requests = [output.topic, output.question?.topic, output.timerSetting?.topic].compactMap(\.self)
-        return source.subscriptions + output.topics + requests
+        let timers: [MQTTOutput.Request] = output.defaultTimer == nil ? [] : output.timerProbes + [output.timerStart]
+        return source.subscriptions + output.topics + requests + timers.map(\.topic)
     }
 
     func publication(of use: BrokerUse) -> Publication {

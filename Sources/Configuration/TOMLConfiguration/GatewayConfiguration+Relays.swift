@@ -30,6 +30,9 @@ extension GatewayConfiguration {
             relay.protections = device.protections
             relay.address = device.relayAddress
             relay.canBeAsked = device.mqtt?.commands?.question != nil
+            if !monitoring.controls.contains(where: { $0.safeLevel == true && $0.devices.contains(device.id) }) {
+                relay.defaultTimer = device.mqtt?.commands?.defaultTimer
+            }
             // An interlock holds in both directions, whichever of the two names it.
             relay.protections.interlock = elements.filter { other in
                 (device.protections.interlock.contains(other.id) || other.protections.interlock.contains(device.id))

@@ -49,6 +49,18 @@ package enum Nursery {
 }
 
 extension PlantScenario {
+    /// The fan runs for longer than its timer, and then the only board loses its power for as long.
+    package static var abandonedNursery: PlantScenario {
+        var scenario = PlantScenario("abandoned-nursery", boards: 1)
+        scenario.hasNursery = true
+        scenario.limitsMessages = false
+        scenario.add(.set(Nursery.thermometer, 30))
+        scenario.wait(1000)
+        scenario.during(.board(0, .powerCut)) { $0.wait(700) }
+        scenario.wait(120)
+        return scenario
+    }
+
     /// Restarts and failovers at random moments, while the relays of the ``Nursery`` run or rest.
     package static func restarts(seed: UInt64, boards: Int) -> PlantScenario {
         var scenario = PlantScenario("restarts-\(boards)", boards: boards)

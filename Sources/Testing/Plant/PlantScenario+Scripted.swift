@@ -12,6 +12,7 @@ extension PlantScenario {
     package static let all =
         scripted + examples + withOwner + singleEvents + regressions + unrelatedEvents + [
             deadUplink, unsentAlarm, lostState, shortDrain, unheardGap, twoCauses, powerDip, waitingSilence,
+            abandonedNursery,
         ]
 
     /// Nothing fails, so every property must hold with any gateway.

@@ -19,6 +19,8 @@ struct LoneRules {
     private(set) var switchings: [String] = []
     /// The seconds at which a timer was renewed.
     private(set) var renewals: [Int64] = []
+    /// The messages about the default timer, each after its second.
+    private(set) var timerOrders: [String] = []
     /// `true` if the last state that was sent outranks `min_on`.
     private(set) var isForced = false
     var levels: [String: Bool] = [:]
@@ -201,6 +203,7 @@ struct LoneRules {
                 step(.history(request))
             case .askSensor: sensorQuestions.append(now.components.seconds)
             case .renewTimer: renewals.append(now.components.seconds)
+            case .defaultTimer(_, let order): timerOrders.append("\(now.components.seconds) \(order)")
             case .store(let readings, _): stored += readings
             case .save(let bytes, let revision) where diskAnswers:
                 saved = bytes

@@ -44,6 +44,14 @@ def heat():
 
 
 heat()
+until("the default timer runs", lambda: sent("TimedPower1")[-1:] == ["600000"])
+wait_for_relay(timer="covey", timer_s=600)
+broker.client.publish("stat/heater/RESULT", '{"Command":"Unknown"}')
+wait_for_relay(timer="unsupported", timer_s=None)
+gateway.send("air", t=20)
+until("the default timer is cancelled", lambda: sent("TimedPower1")[-1] == "")
+assert set(sent("PulseTime1")) == {""}, "a setting of the device was changed"
+heat()
 gateway.stop()
 before, questions = sent(), sent("STATE")
 gateway.start()

@@ -6,6 +6,10 @@ package struct RelaysDocument: Document {
         case on, off
     }
 
+    package enum Timer: String, DocumentWord {
+        case covey, own, unsupported
+    }
+
     package struct Relay: Document {
         package var device = ""
         package var gateway = ""
@@ -16,6 +20,8 @@ package struct RelaysDocument: Document {
         package var protection: String?
         package var hasFailed = false
         package var overrideEnd: UnixTime?
+        package var timer: Timer?
+        package var timerLength: Double?
         package var inputs: [Input] = []
 
         package init() {}
@@ -30,6 +36,8 @@ package struct RelaysDocument: Document {
             member("protection", &protection, "Why a protection keeps it off")
             member("failed", &hasFailed, "It has a failure that a person can reset")
             member("override_until_t", &overrideEnd)
+            member("timer", &timer, "Who sets its dead man's timer. Null or unsupported: it stays on without a gateway")
+            member("timer_s", &timerLength, "The length of the timer that Covey sets")
             member("inputs", &inputs, "Up to 16 values of its controls, protections and alarms")
         }
     }

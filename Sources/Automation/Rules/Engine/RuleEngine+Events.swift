@@ -55,6 +55,7 @@ extension RuleEngine {
         case switchRelay(String, isOn: Bool, isForced: Bool)
         /// Restart the dead man's timer of a relay that is on.
         case renewTimer(String)
+        case defaultTimer(String, TimerOrder)
         /// Make the relay report its state.
         case askRelay(String)
         /// Make the sensor send its value, if it can be asked.

@@ -175,6 +175,19 @@ extension RuleEngine {
         return Array((controls + alarms).prefix(RelayInput.limit))
     }
 
+    /// Returns what switches the relay off when no gateway is left; `nil` if nothing is known to.
+    package func timer(of device: String, on gateway: String) -> RelayTimer? {
+        let known: ManagedRelay? = relays.all.first { $0.relay.device == device }
+        guard let known, known.relay.isShared || gateway == name else { return nil }
+        if let length: Duration = known.relay.protections.deadManTimer { return .length(length) }
+        let timer: DefaultTimer = known.protection.defaultTimer
+        let hasRule: Bool =
+            rules.controls.contains { $0.devices.contains(device) }
+            || rules.alarms.contains { $0.rule.command == [device, "on"] }
+        guard let length: Duration = known.relay.defaultTimer, hasRule || timer.isWanted else { return nil }
+        return timer.hasOwnTimer ? .own : timer.isSupported ? .length(length) : .unsupported
+    }
+
     /// `true` if the relay has a failure that a person can reset.
     package func hasFailed(_ device: String, on gateway: String) -> Bool {
         facts.index.records.contains { _, record in

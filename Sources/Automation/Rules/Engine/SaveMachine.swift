@@ -76,7 +76,13 @@ struct SaveMachine: Sendable {
     mutating func cancelSwitchings(reversedBy directives: @autoclosure () -> [RuleEngine.Directive]) {
         guard !held.isEmpty else { return }
         for case .switchRelay(let device, let isOn, _) in directives() {
-            held.removeAll { if case .switchRelay(device, !isOn, _) = $0.directive { true } else { false } }
+            held.removeAll {
+                switch $0.directive {
+                case .switchRelay(device, !isOn, _): true
+                case .defaultTimer(device, .start): !isOn
+                default: false
+                }
+            }
         }
     }
 

@@ -23,6 +23,8 @@ struct DeadManTimer: Sendable {
     /// The timer from before an edit, and the time until which it may still run in the device.
     private var former: (length: Duration, until: Duration)?
     private var hasExpired: Bool = false
+    /// The length of the ``DefaultTimer``; `nil` unless that is wanted.
+    var defaultLength: Duration? { didSet { if oldValue == nil, defaultLength != nil { forgetRenewal() } } }
 
     /// Records an edit of the timer's length.
     mutating func changeLength(from old: Duration?, to new: Duration?, now: Duration) {
@@ -45,6 +47,7 @@ struct DeadManTimer: Sendable {
     mutating func leaveToPeer() {
         forgetRenewal()
         hasExpired = false
+        defaultLength = nil
     }
 
     /// - Parameter known: The knowledge from before this report.
@@ -53,7 +56,8 @@ struct DeadManTimer: Sendable {
         if wasStartedByOthers { forgetRenewal() }
         let lastOnReport: Duration? = exchange(&reportedOnAt, with: isOn ? now : nil)
         let isUnexpectedStop: Bool = !isOn && known.unanswered?.isOn != false
-        guard isUnexpectedStop, let lastOnReport, let length = known.relay.protections.deadManTimer else { return }
+        guard isUnexpectedStop, let lastOnReport, let length = known.relay.protections.deadManTimer ?? defaultLength
+        else { return }
         // Renewals have answers, so a long time without a report means that they have not arrived.
         if now - lastOnReport >= length / 2 { hasExpired = true }
     }
@@ -69,6 +73,11 @@ struct DeadManTimer: Sendable {
 
     /// Returns the shortest timer that may be running in the device.
     private func length(for relay: Relay, now: Duration) -> Duration? {
+        declaredLength(for: relay, now: now).orEarlier(defaultLength)
+    }
+
+    /// Returns the shortest timer that each `on` restarts.
+    func declaredLength(for relay: Relay, now: Duration) -> Duration? {
         relay.protections.deadManTimer.orEarlier(former.flatMap { now < $0.until ? $0.length : nil })
     }
 

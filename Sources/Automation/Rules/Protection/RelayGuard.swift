@@ -14,6 +14,7 @@ struct RelayGuard: Sendable {
     /// The result of `requires` in the last step.
     private(set) var requirements = Evaluation()
     var deadManTimer = DeadManTimer()
+    var defaultTimer: DefaultTimer = DefaultTimer()
     private var proof = ProofMachine()
     private var trips = TripMachine()
 
@@ -29,13 +30,16 @@ struct RelayGuard: Sendable {
 
     /// - Parameter known: The knowledge from before this news.
     mutating func receive(_ news: RelayReport, _ known: RelayKnowledge, _ step: inout Step) {
+        defaultTimer.receive(news, now: step.now)
         switch news {
         case .state(let isOn):
             if isOn { trips.reportOn(known, &step) }
             deadManTimer.receiveState(isOn: isOn, known, now: step.now)
         case .tripped(let cause): trips.reportTrip(cause, known, &step)
         case .tripEnded(let kind): trips.reportEnd(of: kind, known, &step)
-        case .notReadyReason, .presenceChanged, .postponed, .commanded, .refused: break
+        // A plain `on` and a reboot both end the default timer.
+        case .commanded, .presenceChanged: if defaultTimer.isWanted { deadManTimer.forgetRenewal() }
+        case .notReadyReason, .postponed, .refused, .timer: break
         }
     }
 
@@ -45,6 +49,7 @@ struct RelayGuard: Sendable {
     mutating func follow(levelAtPeer: Bool?, _ known: RelayKnowledge, _ values: CurrentValues, _ step: Step) {
         proof.follow(known, level: known.relay.isPolled ? levelAtPeer : known.level, values, step)
         deadManTimer.leaveToPeer()
+        defaultTimer.leaveToPeer()
         stopCause = TripMachine.stopCause(of: known.relay, step)
     }
 

@@ -162,6 +162,7 @@ struct ManagedRelay: Sendable {
         }
         let problemsOfRequests: [RuleProblem] = requests.record(decision, &step)
         isWantedOff = decision?.isOn == false
+        updateDefaultTimer(for: decision, wishes: requests.facts.wishes, &step)
         let actions: [RelayDrive.Action] = drive.pursue(
             goal, &knowledge, run: step.run, hasNetwork: step.isolation.isInTouch, now: step.now)
         for action in actions { perform(action, for: decision, requests, &switchings, &step) }
@@ -186,11 +187,18 @@ struct ManagedRelay: Sendable {
                 Controls.resumeRuns(of: requests.runningControls(under: decision), on: relay, &step)
             }
             switchings.record(relay, to: decision, isConfirmed: false, &step)
-            if isOn { protection.deadManTimer.noteRenewal(now: step.now) }
+            if isOn {
+                protection.deadManTimer.noteRenewal(now: step.now)
+            } else {
+                protection.defaultTimer.noteStop(of: relay)
+            }
             if decision?.isForced == true {
                 step.directives.append(.switchRelay(relay.device, isOn: false, isForced: true))
             } else {
                 step.durableDirectives.append(.switchRelay(relay.device, isOn: isOn, isForced: false))
+            }
+            if isOn, protection.defaultTimer.isWanted {
+                step.durableDirectives.append(.defaultTimer(relay.device, .start))
             }
         case .ask: step.directives.append(.askRelay(relay.device))
         case .audit(let line): step.directives.append(.audit(line))
@@ -220,11 +228,24 @@ struct ManagedRelay: Sendable {
         if !isAddressed { step.directives.append(.askRelay(relay.device)) }
     }
 
+    private mutating func updateDefaultTimer(for decision: RelayDecision?, wishes: [Wish], _ step: inout Step) {
+        switch protection.defaultTimer.step(decision, wishes: wishes, knowledge, now: step.now) {
+        case .ask: step.directives.append(.askRelay(relay.device))
+        case .send(let order): step.directives.append(.defaultTimer(relay.device, order))
+        case nil: break
+        }
+        protection.deadManTimer.defaultLength = protection.defaultTimer.isWanted ? relay.defaultTimer : nil
+    }
+
     private mutating func renewTimer(_ step: inout Step) {
         guard drive.mayRenewTimer else { return }
         switch protection.deadManTimer.step(knowledge, now: step.now) {
         case .ask: step.directives.append(.askRelay(relay.device))
-        case .renew: step.directives.append(.renewTimer(relay.device))
+        case .renew:
+            if protection.deadManTimer.declaredLength(for: relay, now: step.now) != nil {
+                step.directives.append(.renewTimer(relay.device))
+            }
+            if protection.defaultTimer.isWanted { step.directives.append(.defaultTimer(relay.device, .start)) }
         case nil: break
         }
     }

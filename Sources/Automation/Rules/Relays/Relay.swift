@@ -17,6 +17,8 @@ package struct Relay: Hashable, Sendable {
     package var isPolled = false
     /// `true` if it has a message that makes it report its state.
     package var canBeAsked: Bool = false
+    /// The length of its ``DefaultTimer``; `nil` if it gets none.
+    package var defaultTimer: Duration?
     /// The duty that the gateways offer which know its protections; `nil` if it has none, or is not shared.
     package var protectionDuty: DutyID?
     /// Identifies the hardware, whatever its name; `nil` if only the name does.
@@ -71,6 +73,7 @@ package enum RelayReport: Hashable, Sendable {
     case tripped(String)
     /// The relay's device reports no cause for a trip of this kind.
     case tripEnded(TripKind)
+    case timer(TimerNews)
 }
 
 /// A line of the audit trail of a relay.

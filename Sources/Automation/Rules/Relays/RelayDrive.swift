@@ -152,7 +152,7 @@ struct RelayDrive: Sendable {
             askedAt = nil
             pursuit?.retry(at: now)
             pursuit?.lastAnswer = nil
-        case .commanded, .tripped, .tripEnded: break
+        case .commanded, .tripped, .tripEnded, .timer: break
         }
     }
 

@@ -30,6 +30,11 @@ package struct TasmotaDecoder: Decoder {
         ["Time", "TempUnit", "PressureUnit", "SpeedUnit"].map { Array((prefix + $0).utf8) }
     }
 
+    /// The beginnings of the answers to a dead man's timer, which are no readings.
+    private static let timerAnswers: [[UInt8]] = [#"{"PulseTime"#, #"{"TimedPower"#, #"{"Command":"Unknown""#].map {
+        Array($0.utf8)
+    }
+
     private static let traits = TraitTable(patterns: [
         "*COUNTER.C*": SeriesTraits(kind: .counter), "*ENERGY.Total": SeriesTraits(kind: .counter),
         "*ENERGY.Today": SeriesTraits(kind: .resettingCounter), "*ENERGY.Frequency*": SeriesTraits(kind: .sample),
@@ -44,6 +49,7 @@ package struct TasmotaDecoder: Decoder {
                 throw Rejection(
                     .unknownTopic, "\(excerpt(message.topic.utf8)) is a command to the device, not a reading")
             }
+            if settings.paths.isEmpty, Self.timerAnswers.contains(where: message.payload.starts) { return Decoded() }
             let first = message.payload.dropFirst(byteOrderMark(of: message.payload)).first { $0 > 0x20 }
             if first == UInt8(ascii: "{") || first == UInt8(ascii: "[") { return try document(message.payload) }
             let lastLevel = message.topic.utf8.split(separator: UInt8(ascii: "/"), omittingEmptySubsequences: false)

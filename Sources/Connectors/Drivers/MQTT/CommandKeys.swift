@@ -58,12 +58,16 @@ extension MQTTOutput {
             "exclusive", .flag, default: false,
             "Set this if no other gateway has `commands` for this device. Otherwise the holder of a duty sends them."
         )
-        output.deadManTimer = table.optional(
-            "dead_man_timer", timer, inSite: true,
+        let declared: Duration? = table.optional(
+            "dead_man_timer", timer, unset: "10 min while a rule keeps a Tasmota or Shelly on", inSite: true,
             "The device switches itself off after this time, unless a gateway renews the timer. In `verbs`, `{timer}` is replaced by this time in seconds."
         )
+        output.declinesTimer = declared == .zero
+        output.deadManTimer = output.declinesTimer ? nil : declared
         guard let dialect else { return nil }
-        if !table.has("dead_man_timer"), output.customVerbs.values.contains(where: { $0.payload.contains("{timer}") }) {
+        if !table.has("dead_man_timer") || output.declinesTimer,
+            output.customVerbs.values.contains(where: { $0.payload.contains("{timer}") })
+        {
             table.findings.toleratedFault(
                 at: table.keyPosition("verbs"), "`verbs` has {timer}, which would be sent literally",
                 suggestion: "add `dead_man_timer`")
@@ -96,7 +100,7 @@ extension MQTTOutput {
 
     /// Tasmota's PulseTime ends at 18 h.
     private static var timer: ValueType<Duration> {
-        .duration(.seconds(2) ... .seconds(18 * 3600)).checked("2 s to 18 h") {
+        .duration(.seconds(2) ... .seconds(18 * 3600), zero: "off").checked(#"2 s to 18 h, or `"off"`"#) {
             guard $0.components.attoseconds == 0 else { throw InvalidValue("must be whole seconds") }
         }
     }
@@ -115,7 +119,7 @@ extension MQTTOutput {
         } else if dialect == .zigbee2mqtt, payload?.contains("{timer}") != true {
             table.addError(
                 key, "needs a verb `on` with {timer}, as only some Zigbee devices have a timer",
-                suggestion: #"verbs.on = { payload = '{"\#(stateKey)":"ON","on_time":{timer}}', state = "ON" }"#)
+                suggestion: "use the timer that zigbee2mqtt lists for the device, such as `countdown`, and test it")
         } else if payload?.contains("{timer}") == false {
             table.note(
                 key, "is not sent, as the verb `on` lacks {timer}",

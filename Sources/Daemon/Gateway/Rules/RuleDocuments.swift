@@ -72,6 +72,12 @@ extension RelaysDocument {
             relay.obstacle = state.obstacle
             relay.protection = state.protection
             relay.hasFailed = engine.hasFailed(state.device, on: entry.gateway)
+            switch engine.timer(of: state.device, on: entry.gateway) {
+            case .length(let length): (relay.timer, relay.timerLength) = (.covey, length.inSeconds)
+            case .own: relay.timer = .own
+            case .unsupported: relay.timer = .unsupported
+            case nil: break
+            }
             if state.isOverridden || state.protection != nil {
                 relay.overrideEnd = overrides.last { $0.device == state.device }?.until
             }

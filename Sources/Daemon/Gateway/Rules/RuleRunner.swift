@@ -361,6 +361,7 @@ actor RuleRunner {
         case .switchRelay(let device, let isOn, let isForced):
             if isWired(device) { commandHub.switchRelay(device, isOn: isOn, isForced: isForced) }
         case .renewTimer(let device): if isWired(device) { commandHub.renewTimer(of: device) }
+        case .defaultTimer(let device, let order): if isWired(device) { commandHub.commands.send(order, to: device) }
         case .askRelay(let device): commandHub.askRelay(device)
         case .askSensor(let series): ask(for: series)
         case .audit(let line):

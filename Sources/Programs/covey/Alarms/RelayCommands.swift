@@ -19,17 +19,24 @@ struct RelaysCommand: ParsableCommand {
 
     static func lines(_ relays: [RelaysDocument.Relay], _ terminal: Terminal) -> [String] {
         var table = Table([
-            .left("RELAY", least: 8), .left("GATEWAY", least: 8), .left("IS"), .left("WANTED"), .left("FOR", least: 16),
+            .left("RELAY", least: 8), .left("GATEWAY", least: 8), .left("IS"), .left("WANTED"), .left("TIMER"),
+            .left("FOR", least: 16),
         ])
         for relay in relays {
             let protection = relay.protection
             let preposition = protection == nil ? ", until " : "; an override lasts until "
             let until = relay.overrideEnd.map { preposition + LocalTime($0).full } ?? ""
-            let cells = [relay.device, relay.gateway, relay.reported?.rawValue ?? "–", relay.wanted?.rawValue ?? "–"]
+            let timer: String = relay.timer == .own ? "its own" : ListText.duration(relay.timerLength)
+            let cells = [
+                relay.device, relay.gateway, relay.reported?.rawValue ?? "–", relay.wanted?.rawValue ?? "–", timer,
+            ]
             table.rows.append(
                 (cells + [(protection == nil ? relay.reason ?? "" : "a protection") + until]).map { Cell($0) })
             table.note(protection)
             table.note(relay.obstacle)
+            if relay.timer == .unsupported {
+                table.note("it stays on if all gateways fail: update it to Tasmota 13.4 or later")
+            }
             for input in relay.inputs { table.note(text(ofInput: input), .dim) }
         }
         return relays.isEmpty ? ["No live gateway has a relay."] : table.lines(terminal)

@@ -22,6 +22,7 @@ package struct Judge: Sendable {
     private var switching: SwitchingCheck
     private var total = TotalCheck()
     private var protections: [ProtectionCheck]
+    private var timers: [DefaultTimerCheck]
     private var trips: [TripCheck]
     private var orders: [OwnerCheck]
     private var supply: SupplyCheck?
@@ -56,6 +57,8 @@ package struct Judge: Sendable {
         messages = (subjects + [.meter, .network, .leak]).map(MessageCheck.init)
         switching = SwitchingCheck(hasSump: hasSump)
         protections = example?.relays.map(ProtectionCheck.init) ?? []
+        timers = scenario.relays.filter { $0.usesMQTT && ExampleSite.needs(of: $0).timer == nil }.map(
+            DefaultTimerCheck.init)
         trips = example?.relays.map(TripCheck.init) ?? []
         orders = scenario.relays.map(OwnerCheck.init)
         nursery = scenario.nursery.map(NurseryCheck.init)
@@ -105,6 +108,7 @@ package struct Judge: Sendable {
         for index in protections.indices { protections[index].advance(by: elapsed, in: plant, &verdicts) }
         for index in trips.indices { trips[index].advance(by: elapsed, in: plant, &verdicts) }
         for index in orders.indices { orders[index].advance(by: elapsed, in: plant, &verdicts) }
+        for index in timers.indices { timers[index].advance(by: elapsed, in: plant, &verdicts) }
         supply?.advance(by: elapsed, in: plant, &verdicts)
         for index in nursery.indices { nursery[index].advance(in: plant, &verdicts) }
     }
@@ -124,6 +128,7 @@ package struct Judge: Sendable {
         case .expired(let relay):
             plant.switchRelay(relay, isOn: false)
             for check in protections where check.relay == relay { check.expired(&verdicts) }
+            for check in timers where check.relay == relay { check.expired(&verdicts) }
         case .accepted(let order, let board):
             plant.accepted(order)
             for index in orders.indices { orders[index].accepted(order, by: board, in: plant) }

@@ -19,6 +19,7 @@ package enum PlantBug: String, CaseIterable, Sendable {
     case minimumTimeLostByRestart
     case interlockLost
     case timerNotSet
+    case defaultTimerNotSet
     case timerNotRenewed
     case refusalsIgnored
     case minimumTimeTooLong
@@ -70,7 +71,7 @@ package enum PlantBug: String, CaseIterable, Sendable {
         case .faultsOfPeersIgnored: .noFalseOK
         case .requirementsLostByRestart, .proofLostByRestart: .neverDry
         case .minimumTimeLostByRestart, .interlockLost, .tripsIgnored: .neverEarly
-        case .timerNotSet: .offWithoutGateways
+        case .timerNotSet, .defaultTimerNotSet: .offWithoutGateways
         case .refusalsIgnored, .removalNotAnnounced: .ownerIsObeyed
         }
     }
@@ -96,6 +97,7 @@ package enum PlantBug: String, CaseIterable, Sendable {
         case .tripsIgnored: .overload
         case .removalNotAnnounced: .removedRules
         case .storedValuesLost: .restartedGateway
+        case .defaultTimerNotSet: .abandonedNursery
         case .slowSensorsIgnored: .restarts(seed: 1, boards: 1)
         case .interlockLost: .greenhouse
         }

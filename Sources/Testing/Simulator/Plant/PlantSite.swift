@@ -45,6 +45,8 @@ final class PlantSite {
     var isFloatUp = false
     /// The output service of the first board.
     var outputs = OutputMachine()
+    /// When the default timer of each relay runs out. A Tasmota's outlasts any `POWER`.
+    var defaultTimerEnds: [PlantDevice: Int64] = [:]
     /// The lengths of the timers, which a Tasmota keeps as a setting.
     var timers: [PlantDevice: Duration] = [:]
     /// `nil` unless the inputs and outputs of the rules are wanted.

@@ -56,6 +56,7 @@ package final class RuleRecording {
         case .command(let words): "command \(words)"
         case .switchRelay(let device, let isOn, let isForced): "switch \(device) \(isOn), forced \(isForced)"
         case .renewTimer(let device): "renew \(device)"
+        case .defaultTimer(let device, let order): "timer of \(device): \(order)"
         case .askRelay(let device): "ask \(device)"
         case .askSensor(let series): "ask \(series)"
         case .audit(let line): "audit \(line.device) \(line.text) for \(line.source)"

@@ -108,10 +108,12 @@ extension World {
     private func connect(_ relay: PlantDevice, _ site: PlantSite) {
         let hasPower = site.plant.hasPower(relay)
         let earlier = site.relays[relay]?.connection
+        let isDefaultDue: Bool = site.defaultTimerEnds[relay].map { $0 <= time } == true
+        if isDefaultDue || !hasPower { site.defaultTimerEnds[relay] = nil }
         if !site.plant.isOn(relay) {
             // For a relay that starts by itself.
             site.timerEnds[relay] = site.timers[relay].map { time + $0.nanoseconds }
-        } else if site.timerEnds[relay].map({ $0 <= time }) == true {
+        } else if isDefaultDue || site.timerEnds[relay].map({ $0 <= time }) == true {
             site.see(.expired(relay))
             reportState(of: relay, site)
         }
@@ -143,10 +145,9 @@ extension World {
     ///
     /// - Parameter isOn: `nil` only asks for the state.
     func publish(isOn: Bool?, to relay: PlantDevice, from gateway: SimulatedGateway, _ site: PlantSite) -> Bool {
-        guard let broker = site.broker(for: gateway.index), broker == site.relays[relay]?.broker,
-            site.plant.hasPower(relay), let process = gateway.process?.rules
-        else { return false }
+        guard reaches(relay, from: gateway, site), let process = gateway.process?.rules else { return false }
         if let isOn {
+            if relay.link == .shelly { site.defaultTimerEnds[relay] = nil }
             site.see(.switched(relay, isOn: isOn))
             let timer = process.configuration.device(configuredAs: process.name(of: relay))?.protections.deadManTimer
             site.timers[relay] = site.bug == .timerNotSet ? nil : timer
@@ -154,6 +155,23 @@ extension World {
         }
         reportState(of: relay, site)
         return true
+    }
+
+    func publish(_ order: TimerOrder, to relay: PlantDevice, from gateway: SimulatedGateway, _ site: PlantSite) {
+        guard reaches(relay, from: gateway, site) else { return }
+        switch order {
+        case .probe: break
+        case .start:
+            guard site.bug != .defaultTimerNotSet, publish(isOn: true, to: relay, from: gateway, site) else { return }
+            site.defaultTimerEnds[relay] = time + DefaultTimerCheck.length.nanoseconds
+        case .cancel(let isOn):
+            if relay.link == .tasmota { site.defaultTimerEnds[relay] = nil }
+            if relay.link == .shelly, isOn { _ = publish(isOn: true, to: relay, from: gateway, site) }
+        }
+    }
+
+    private func reaches(_ relay: PlantDevice, from gateway: SimulatedGateway, _ site: PlantSite) -> Bool {
+        site.broker(for: gateway.index).map { $0 == site.relays[relay]?.broker } == true && site.plant.hasPower(relay)
     }
 
     private func reportState(of relay: PlantDevice, _ site: PlantSite) {

@@ -351,6 +351,8 @@ extension World {
                 submit([Reading(series: series, timestamp: timestamp(gateway), value: .text(line.text))], at: gateway)
             case .switchRelay(let device, let isOn, let isForced): send(isOn: isOn, to: device, isForced: isForced)
             case .renewTimer(let device): if site.bug != .timerNotRenewed { send(isOn: true, to: device) }
+            case .defaultTimer(let device, let order):
+                if let relay: PlantDevice = relay(named: device) { publish(order, to: relay, from: gateway, site) }
             case .askRelay(let device): send(isOn: nil, to: device)
             case .askSensor(let series):
                 // The others cannot be asked.
@@ -373,10 +375,13 @@ extension World {
             }
         }
 
+        func relay(named device: String) -> PlantDevice? {
+            guard process.configuration.device(configuredAs: device) != nil else { return nil }
+            return (site.scenario.relays + [.drain]).first { process.name(of: $0) == device }
+        }
+
         func send(isOn: Bool?, to device: String, isForced: Bool = false) {
-            guard process.configuration.device(configuredAs: device) != nil,
-                let relay = (site.scenario.relays + [.drain]).first(where: { process.name(of: $0) == device })
-            else { return }
+            guard let relay: PlantDevice = relay(named: device) else { return }
             _ = self.send(isOn: isOn, to: relay, isForced: isForced, from: gateway, site)
         }
     }

@@ -167,7 +167,7 @@ struct RelayKnowledge: Sendable {
         case .postponed: unanswered = nil
         case .commanded: if let sent = unanswered { setLevel(sent.isOn, now: now) }
         case .tripped: run = .none
-        case .refused, .tripEnded: break
+        case .refused, .tripEnded, .timer: break
         }
     }
 

@@ -5,6 +5,7 @@ import MQTTLink
 import Model
 import OutputService
 import Outputs
+import Rules
 import Synchronization
 
 /// Sends the commands of one device.
@@ -90,6 +91,18 @@ final class MQTTActuator: Actuator {
         _ = publish(message, isOn: true, before: before)
     }
 
+    func send(_ order: TimerOrder, before: MonotonicInstant) {
+        let requests: [MQTTOutput.Request?] =
+            switch order {
+            case .probe: output.timerProbes
+            case .start: [output.timerStart]
+            case .cancel(let isOn): [output.timerCancellation(isOn: isOn)]
+            }
+        for case let (topic, payload)? in requests {
+            _ = link.sendOnce(topic: topic, payload: Array(payload.utf8), before: before)
+        }
+    }
+
     private func publish(_ message: MQTTOutput.Verb, isOn: Bool, before: MonotonicInstant) -> Bool {
         if hasHadTimer, let (topic, payload) = output.timerRemoval ?? (isOn ? output.timerSetting : nil) {
             guard link.sendOnce(topic: topic, payload: Array(payload.utf8), before: before) else { return false }
@@ -103,11 +116,13 @@ final class MQTTActuator: Actuator {
 
     func receive(_ message: Message) -> [DeviceNews] {
         // The rules must know of a trip before they see that the relay is off.
-        let trips: [DeviceNews?] =
-            message.isRetained
-            ? []
-            : [output.endedTrip(in: message).map { .tripEnded($0) }, output.trip(in: message).map { .tripped($0) }]
-        return trips.compactMap(\.self) + stateNews(in: message)
+        guard !message.isRetained else { return stateNews(in: message) }
+        let earlier: [DeviceNews?] = [
+            output.endedTrip(in: message).map { .tripEnded($0) }, output.trip(in: message).map { .tripped($0) },
+            output.hasOwnTimer(by: message).map { .timer(.own($0)) },
+            output.supportsTimer(by: message).map { .timer(.supported($0)) },
+        ]
+        return earlier.compactMap(\.self) + stateNews(in: message)
     }
 
     private func stateNews(in message: Message) -> [DeviceNews] {
@@ -150,4 +165,5 @@ enum DeviceNews {
     case presenceChanged
     case tripped(String)
     case tripEnded(TripKind)
+    case timer(TimerNews)
 }

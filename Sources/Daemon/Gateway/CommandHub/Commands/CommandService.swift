@@ -114,6 +114,11 @@ final class CommandService: Sendable {
         actuator.renewTimer(before: Self.deadline(for: actuator))
     }
 
+    func send(_ order: TimerOrder, to device: String) {
+        guard let actuator = state.withLock({ $0.targets[device]?.actuator }) as? MQTTActuator else { return }
+        actuator.send(order, before: Self.deadline(for: actuator))
+    }
+
     private static func deadline(for actuator: any Actuator) -> MonotonicInstant {
         MonotonicInstant(nanoseconds: (TickTimer.now + actuator.timeout).nanoseconds)
     }
@@ -145,6 +150,7 @@ final class CommandService: Sendable {
         case .presenceChanged: relayReports.offer((device, .presenceChanged))
         case .tripped(let cause): relayReports.offer((device, .tripped(cause)))
         case .tripEnded(let kind): relayReports.offer((device, .tripEnded(kind)))
+        case .timer(let news): relayReports.offer((device, .timer(news)))
         case .level(let isOn): relayReports.offer((device, .state(isOn: isOn)))
         case .remark(let ticket, let text):
             if ticket == sent?.ticket { relayReports.offer((device, .refused(text))) }
