@@ -82,6 +82,28 @@ import Testing
         #expect(rules.levels["heater"] == true)
     }
 
+    @Test(arguments: [10.0, 25.0]) func `a value that was queued after a will may keep a relay running`(value: Double) {
+        var rules = heating()
+        rules.step(.inputs([.ended(ValueEnd(of: air, at: rules.timestamp))]))
+        rules.run(3)
+        rules.store(rules.reading(value, quality: .stale))
+        rules.run(60)
+        #expect(rules.levels["heater"] == (value < 18))
+    }
+
+    @Test func `a requirement that may have changed is a fault once a run waits for it`() throws {
+        var protections = Protections()
+        protections.requirements = [try Comparison("well/t > 0")]
+        var rules = LoneRules(controls: [LoneRules.thermostat], relays: ["heater": protections])
+        rules.declare { $0.isSentOnChange = true }
+        rules.run(20, ["air": 25, "well": 1])
+        rules.step(.inputs([.reconnected(DeviceID("well"), rules.timestamp)]))
+        rules.run(30, at: 25)
+        #expect(rules.conditions.isEmpty)
+        rules.run(120, at: 10)
+        #expect(!rules.isOn && rules.states() == ["active"])
+    }
+
     @Test func `a peer that has listened ends the doubt of a reconnection`() {
         var rules = heating()
         rules.step(.inputs([.reconnected(air, rules.timestamp)]))

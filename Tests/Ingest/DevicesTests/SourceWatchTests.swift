@@ -93,6 +93,16 @@ private struct WatchedDevice {
         #expect(device.reports("tele/d/LWT", "Offline") == [expected])
     }
 
+    @Test func `the will after a sleeper's own offline is no news`() {
+        var device = WatchedDevice(.tasmota)
+        _ = device.reports("tele/d/LWT", "Online")
+        _ = device.reports("tele/d/LWT", "Offline")
+        device.second += 45
+        #expect(device.reports("tele/d/LWT", "Offline").isEmpty)
+        _ = device.reports("tele/d/SENSOR", #"{"t":1}"#)
+        #expect(device.ends("tele/d/LWT", "Offline") == ["*"])
+    }
+
     @Test(arguments: [false, true]) func `a device that is online says so, also by a retained message`(isRetained: Bool)
     {
         var device = WatchedDevice(.tasmota)

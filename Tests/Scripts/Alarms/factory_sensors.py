@@ -76,6 +76,7 @@ until("all have a value", lambda: all(map(latest, ["x-node/air", "x-plug/ENERGY.
 until("the heater runs", lambda: switchings() == ["ON"])
 
 # A will needs no topic in the file, and is neither a reading nor a device.
+publish("node/status", "online")  # A will soon after its first birth may be a sleep.
 die(node)
 die(plug)
 until("both alarms are blind", lambda: blind_alarms() == ["node", "plug"])

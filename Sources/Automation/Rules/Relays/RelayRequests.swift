@@ -118,6 +118,10 @@ struct RelayRequests {
     private func problemOfLosers(to decision: RelayDecision) -> RuleProblem? {
         switch decision.cause {
         case .protection where RelayDecision.decide(facts.withoutProtections)?.isOn == true:
+            // A value that may have changed is no fault until a run waits for it.
+            if case .unknownRequirement(let unknown) = facts.stop, unknown.mayHaveChanged {
+                return RuleProblem(relay.device, .requirementUnknown(unknown))
+            }
             return RuleProblem(relay.device, .relayBlocked(decision.cause))
         case .rule:
             guard let loser: Wish = facts.decidingWishes.first(where: { $0.isOn != decision.isOn }) else { return nil }

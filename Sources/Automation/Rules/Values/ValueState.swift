@@ -25,6 +25,7 @@ extension CurrentValues {
     /// | has a usable value since the start | current |
     /// | has a recent one from before the start | uncertain for the wait, as a queue or a peer may have a later one, and then current |
     /// | has none since the start | checking for the wait, and then none |
+    /// | has a value from a broker's queue since a recent loss | uncertain |
     /// | has lost a value that is not recent | failed |
     /// | is online again, and is sent regularly | current |
     /// | has lost its value within the wait | checking |
@@ -50,6 +51,12 @@ extension CurrentValues {
             }
             let holds: Bool = now >= firstValuesDueAt && value == last.comparedValue && !mayHaveChanged(last, entry)
             return holds ? .current(last) : .uncertain(value)
+        }
+        // A broker that restarts sends the wills, and may then queue the values of the sensors that are back first.
+        if entry.health.loss == nil, let queued: Observation = entry.undated, queued.time > end.time,
+            now - end.time <= maximumAge
+        {
+            return .uncertain(queued.value)
         }
         guard let last, let loss: SeriesHealth.Loss = entry.health.loss else {
             return now - end.time <= maximumAge ? .failed : .old

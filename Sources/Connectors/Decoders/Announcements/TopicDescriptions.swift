@@ -9,6 +9,8 @@ import Synchronization
 package final class TopicDescriptions: Sendable, Equatable {
     /// The descriptions by topic, and then by the dotted path in the payload. The whole payload has the empty path.
     fileprivate let topics: [String: [String: SeriesTraits]]
+    /// The topics of the devices that announce their sleep.
+    fileprivate let sleepers: Set<String>
     /// All routes of a broker share one instance and are compared one by one, so that must be quick.
     private let digest: Int
 
@@ -17,7 +19,10 @@ package final class TopicDescriptions: Sendable, Equatable {
         let onlyUnits = Self.descriptions(in: catalogs.filter { $0.source.format == .zigbee2mqtt })
         let others = Self.descriptions(in: catalogs.filter { $0.source.format != .zigbee2mqtt })
         topics = others.merging(onlyUnits) { $0.merging($1) { first, _ in first } }
-        digest = topics.hashValue
+        let entities: [Entity] = catalogs.flatMap(\.allEntities)
+        let sleeping: Set<String> = Set(entities.filter(\.source.isOfSleeper).map(\.device))
+        sleepers = Set(entities.filter { sleeping.contains($0.device) }.map(\.topic))
+        digest = [topics.hashValue, sleepers.hashValue].hashValue
     }
 
     private static func descriptions(in catalogs: [DeviceCatalog]) -> [String: [String: SeriesTraits]] {
@@ -36,7 +41,8 @@ package final class TopicDescriptions: Sendable, Equatable {
 
     /// Returns a decoder that adds these descriptions to the values of `decoder`, which has these settings.
     package func describing(_ decoder: any Decoder, settings: DecoderSettings) -> any Decoder {
-        topics.isEmpty ? decoder : DescribingDecoder(decoder: decoder, settings: settings, descriptions: self)
+        topics.isEmpty && sleepers.isEmpty
+            ? decoder : DescribingDecoder(decoder: decoder, settings: settings, descriptions: self)
     }
 }
 
@@ -56,6 +62,7 @@ private final class DescribingDecoder: Decoder {
 
     func decode(_ message: Message) -> Decoded {
         var decoded: Decoded = decoder.decode(message)
+        if descriptions.sleepers.contains(message.topic) { decoded.isOfSleeper = true }
         guard let paths: [String: SeriesTraits] = descriptions.topics[message.topic] else { return decoded }
         let first: UInt8? = message.payload.first { $0 > 0x20 }
         guard first == UInt8(ascii: "{") || first == UInt8(ascii: "[") else {

@@ -24,6 +24,8 @@ package struct RoutedMessage: Sendable {
     package var isImplied: Bool = false
     /// `true` if its bridge has just started, and may be sending the states from its cache.
     package var mayBeReplay: Bool = false
+    /// The uptime at which the sender has said `online`, if it was no device yet.
+    package var bornAt: Microseconds?
 
     package init(
         message: Message, decoder: any Decoder, timestamp: Timestamp, isQueued: Bool = false, delay: Duration? = nil,

@@ -82,6 +82,8 @@ struct SourceWatch: Sendable {
     private static let shortestSleep: Int64 = 30_000_000
     /// Microseconds. A broker notices a failed device later than this, after one and a half keep-alives.
     private static let longestWake: Int64 = 30_000_000
+    /// Microseconds. The will of a device that has said `offline` itself follows within this time.
+    private static let longestWillDelay: Int64 = 90_000_000
     private static let failureLimit = 3
     /// Zigbee devices report about so often. It is also assumed for a device that sleeps for an unknown time.
     private static let usualReportInterval: Duration = .seconds(3600)
@@ -94,6 +96,7 @@ struct SourceWatch: Sendable {
     private var isBehindBridge: Bool = false
     private(set) var declarations = ChangeDeclarations()
     private var presence = Presence.unknown
+    private var hasSentSinceWill: Bool = false
     private var failedReads = 0
     private var heardAt: Microseconds?
     /// When the absence of each metric was last reported.
@@ -143,6 +146,7 @@ struct SourceWatch: Sendable {
     ) {
         declarations.add(decoded.sentOnChange, rules: input.rules)
         if decoded.isOfSleeper { hasAnnouncedSleep = true }
+        if case .unknown = presence, let birth: Microseconds = input.bornAt { presence = .firstOnline(since: birth) }
         if decoded.isBehindBridge { isBehindBridge = true }
         let timestamp = input.timestamp
         if decoded.isWithdrawal { return reports.append(.withdrawn(device, timestamp)) }
@@ -173,6 +177,7 @@ struct SourceWatch: Sendable {
         }
         if isOnline == false { return receiveWill(decoded, at: timestamp, series, &reports) }
         if isOnline == true { receiveBirth(at: timestamp.uptime) }
+        hasSentSinceWill = true
         guard !decoded.measurements.isEmpty, !declarations.isEmpty, !input.isQueued else { return }
         if let heardAt, timestamp.uptime.rawValue - heardAt.rawValue < Self.confirmationInterval { return }
         heardAt = timestamp.uptime
@@ -232,7 +237,7 @@ struct SourceWatch: Sendable {
     }
 
     private func isKnownSleeper(_ decoded: Decoded, _ series: SeriesTable) -> Bool {
-        sleeps || decoded.isOfSleeper || Self.batteryMetrics.contains(where: series.contains)
+        sleeps || decoded.isOfSleeper || hasAnnouncedSleep || Self.batteryMetrics.contains(where: series.contains)
     }
 
     private mutating func receiveBirth(at time: Microseconds) {
@@ -248,6 +253,11 @@ struct SourceWatch: Sendable {
     private mutating func receiveWill(
         _ decoded: Decoded, at timestamp: Timestamp, _ series: SeriesTable, _ reports: inout [SourceReport]
     ) {
+        if !exchange(&hasSentSinceWill, with: false), case .offline(let since?) = presence,
+            timestamp.uptime.rawValue - since.rawValue < Self.longestWillDelay
+        {
+            return
+        }
         let earlier = exchange(&presence, with: .offline(since: timestamp.uptime))
         if isKnownSleeper(decoded, series) { return }
         func isRecent(_ time: Microseconds) -> Bool { timestamp.uptime.rawValue - time.rawValue < Self.longestWake }

@@ -381,6 +381,7 @@ actor BrokerFeed {
             message.isStoredElsewhere = part?.isStoredElsewhere
             message.isImplied = route.topic.isImplied
             message.mayBeReplay = senders.replay.mayInclude(inbound.message, at: claim.time.timestamp.uptime)
+            message.bornAt = senders.takeBirth(of: device)
             message.takenOverAt = takenOverAt
             message.retainedSince = claim.time.retainedSince
             work.add(message, at: place, for: device, on: route)

@@ -8,6 +8,8 @@ struct SenderNews {
     private let directory: DeviceDirectory
     /// The routes behind each zigbee2mqtt, by the topic of its state.
     private var bridges: [String: (base: String, routes: [BrokerRoute])] = [:]
+    /// When the senders that are no devices yet have connected.
+    private var births: [DeviceID: Microseconds] = [:]
     private(set) var replay: BridgeReplay = BridgeReplay()
 
     init(routes: [BrokerRoute], directory: DeviceDirectory) {
@@ -31,6 +33,10 @@ struct SenderNews {
         else { return }
         if let isOnline: Bool = message.presence {
             for device in routing.targets.map(\.device) + routing.strangers { directory.setOnline(isOnline, device) }
+            // Of the products with a will, only ESPHome does not declare its sleep, so that Covey must guess it.
+            guard isOnline, !message.isRetained, message.topic.hasSuffix("/status") else { return }
+            if births.count >= Limits.devices { births = [:] }
+            for device in routing.strangers { births[device] = time.timestamp.uptime }
         } else if let (base, routes) = bridges[message.topic], message.hasWillPayload || message.hasBirthPayload {
             let isOnline: Bool = message.hasBirthPayload
             if isOnline, let birth: Timestamp = message.isRetained ? time.retainedSince : time.timestamp {
@@ -38,6 +44,11 @@ struct SenderNews {
             }
             directory.report(devices(of: routes).map { .bridge($0, isOnline: isOnline, time.timestamp) })
         }
+    }
+
+    /// Returns once when the device has connected, if that was before its first message.
+    mutating func takeBirth(of device: DeviceID) -> Microseconds? {
+        births.isEmpty ? nil : births.removeValue(forKey: device)
     }
 
     /// Several entries may have the id `{device}`, so those of other products are among the result.
