@@ -73,6 +73,9 @@ package struct BrokerTopics {
             + notifiers.compactMap(\.target.topic).map { Publication(filter: $0, named: [$0]) }
     }
 
+    /// The filters of the uploads and notifiers.
+    package var publishedFilters: [String] { publications.map(\.filter) }
+
     // MARK: The access list
 
     /// The filters that are closed to sensors. One that could cut a device off has an entry in `narrowed`, with the

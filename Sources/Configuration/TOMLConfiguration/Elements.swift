@@ -1,3 +1,4 @@
+import ConnectorKit
 import Rules
 import Settings
 
@@ -103,6 +104,17 @@ extension Elements {
 }
 
 extension GatewayConfiguration {
+    /// A broker gets what it was added for. One of a supplier must neither learn other values, nor switch relays.
+    private func isOnlyOutlet(_ broker: BrokerConfiguration) -> Bool {
+        let ownHosts: [String?] = [site?.address?.host, cluster?.advertise?.host, cluster?.listen.host]
+        let isOfSite: Bool = broker.address.isLoopback || ownHosts.contains(broker.address.host)
+        guard broker.isPublishImplied, broker.control != true, !isOfSite, sources(at: broker.name).isEmpty else {
+            return false
+        }
+        return uploads.contains { $0.target.brokerUse?.broker == broker.name }
+            || monitoring.notifiers.contains { $0.target.broker == broker.name }
+    }
+
     /// Adopts the elements, and runs the checks that need all sections.
     mutating func adopt(_ elements: Elements, _ findings: Findings) {
         site = elements.site?.value
@@ -116,6 +128,9 @@ extension GatewayConfiguration {
         monitoring.alarms = elements.alarms.map(\.value)
         monitoring.controls = elements.controls.map(\.value)
         monitoring.derived = elements.derived.map(\.value)
+        for index in brokers.indices where isOnlyOutlet(brokers[index]) {
+            (brokers[index].publish, brokers[index].isOnlyOutlet) = (false, true)
+        }
         CommandChecks(findings: findings, configuration: self).run(elements.devices)
         CommandChecks(findings: findings, configuration: self).run(controls: elements.controls)
         CommandChecks(findings: findings, configuration: self).run(alarms: elements.alarms)

@@ -28,6 +28,10 @@ package struct BrokerConfiguration: Hashable, Sendable {
     package var silentAlarm: Duration?
     /// `true` to publish the retained topics `covey/GATEWAY/…` at this broker.
     package var publish: Bool
+    /// `true` if the file leaves ``publish`` to the use of the broker.
+    var isPublishImplied: Bool = false
+    /// `true` if it gets nothing but the messages of its uploads and notifiers, as it has no other use.
+    package internal(set) var isOnlyOutlet: Bool = false
     /// `true` if the gateways of a cluster share the processing of this broker's messages.
     package var shared: Bool
     /// `nil` for the default; see ``GatewayConfiguration/hasControlTopics(at:)``.
@@ -109,9 +113,12 @@ extension BrokerConfiguration {
             inSite: true,
             "The gateway becomes `degraded` if no message arrives for this long.")
         silentAlarm = silence == .zero ? nil : silence
-        publish = table.value(
-            "publish", .flag, default: true, inSite: true,
+        let declared: Bool? = table.optional(
+            "publish", .flag,
+            unset: "`true`, unless the broker is on another machine and only uploads or notifiers use it", inSite: true,
             "Publishes the retained topics `covey/GATEWAY/status` and `covey/GATEWAY/DEVICE/METRIC`.")
+        publish = declared ?? true
+        isPublishImplied = declared == nil
         shared = table.value(
             "shared", .flag, default: true, inSite: true,
             "Whether the gateways of a cluster divide this broker's messages among themselves.")

@@ -29,6 +29,10 @@ extension Gateway {
             group.addTask { try await self.follow(self.housekeeping.zone.changes, self.applyTimeZone) }
             group.addTask { await topics.publishDueValues() }
             group.addTask { try await topics.clearBrokerOfStandby() }
+            group.addTask {
+                await WithheldTopics(context: self.context, store: self.store).run(
+                    site.surroundings.configurationChanges())
+            }
             try await group.next()
             group.cancelAll()
         }

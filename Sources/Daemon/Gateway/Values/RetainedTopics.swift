@@ -190,23 +190,10 @@ struct RetainedTopics: Sendable {
         let values = context.newestValues(of: await context.core.read { $0 }).filter {
             $0.isOfSite || $0.entry.owner == nil
         }
-        guard broker.publish, !values.isEmpty else { return true }
-        let link = PublishLink(
-            settings: broker.settings(clientSuffix: "clearing"), presence: nil, seed: .random(in: .min ... .max),
-            events: { _ in })
-        async let _ = try? link.run(heartbeat: {})
-        let end = context.clock.uptime + Self.clearingPause
-        while link.connectionAge == nil, context.clock.uptime < end, !Task.isCancelled {
-            try? await context.clock.sleep(for: .milliseconds(20))
+        guard broker.publish else { return true }
+        let all: [String] = values.map { topics.topic(of: $0.reading.series, isOfSite: $0.isOfSite) }
+        return await broker.settings(clientSuffix: "clearing").deleteRetained(all, clock: context.clock) {
+            !site.address.holds(broker: broker.name)
         }
-        for value in values {
-            guard !site.address.holds(broker: broker.name) else { return false }
-            let topic = topics.topic(of: value.reading.series, isOfSite: value.isOfSite)
-            switch await link.publish(topic: topic, payload: [], retain: true) {
-            case .disconnected, .timedOut, .cancelled: return false
-            default: continue
-            }
-        }
-        return true
     }
 }

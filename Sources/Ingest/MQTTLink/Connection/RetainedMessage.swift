@@ -61,10 +61,15 @@ extension BrokerSettings {
 
     /// The beginnings of the payloads that the broker retains for a filter, by their topics.
     package func retainedMessages(_ filter: String) async -> [String: [UInt8]] {
-        let found = Mutex<[String: [UInt8]]>([:])
+        await retainedMessagesIfReached(filter) ?? [:]
+    }
+
+    /// As ``retainedMessages(_:)``, but `nil` if the broker cannot be reached.
+    package func retainedMessagesIfReached(_ filter: String) async -> [String: [UInt8]]? {
+        let found = Mutex<[String: [UInt8]]?>(nil)
         try? await LinkThread.run(name: "mqtt-\(name)", heartbeat: {}) { thread in
             let payloads = try? RetainedMessage.read(filter, from: self, on: thread)
-            found.withLock { $0 = payloads ?? [:] }
+            found.withLock { $0 = payloads }
         }
         return found.withLock(\.self)
     }

@@ -1,0 +1,94 @@
+import Environment
+import GatewaySetup
+import KeyValue
+import MQTTLink
+import Model
+import SavedFiles
+import Settings
+import Supervision
+import TOMLConfiguration
+
+/// Deletes the gateway's retained topics at the brokers that only get uploads and notifications. They may be left from
+/// a time in which devices were read there, and would look current for ever. It costs a connection only once.
+struct WithheldTopics: Sendable {
+    private static let prefix: String = "withheld/"
+    /// A broker may refuse the further connection for ever, and may be behind a SIM card.
+    private static let pauses: ClosedRange<Duration> = .seconds(10) ... .seconds(86_400)
+
+    let context: GatewayContext
+    let store: SavedStore
+
+    func run(_ changes: Changes) async {
+        var failures: Int = 0
+        while await changes.next(
+            every: failures == 0 ? nil : Self.pauses.lowerBound.doubled(failures - 1, upTo: Self.pauses.upperBound))
+        {
+            failures = await clearAll() ? 0 : failures + 1
+        }
+    }
+
+    /// Returns `false` if a broker must be tried again.
+    private func clearAll() async -> Bool {
+        let brokers: [BrokerConfiguration] = context.configuration.brokers.filter(\.isOnlyOutlet)
+        let cleared: Set<String> = Set(store.scan(.identity, prefix: Self.prefix).map(\.key))
+        store.apply(cleared.subtracting(brokers.map(Self.key)).map { .delete(.identity, key: $0) })
+        var isDone: Bool = true
+        for broker in brokers where !cleared.contains(Self.key(of: broker)) {
+            if await clear(broker) {
+                store.apply([.put(.identity, key: Self.key(of: broker), value: [1])])
+            } else {
+                isDone = false
+            }
+        }
+        return isDone
+    }
+
+    private static func key(of broker: BrokerConfiguration) -> String {
+        prefix + String(broker.address.description.stableHash, radix: 36)
+    }
+
+    /// The broker is asked first, as even an empty message would tell it the names of the series.
+    private func clear(_ broker: BrokerConfiguration) async -> Bool {
+        let configuration: GatewayConfiguration = context.configuration
+        let owners: Set<String> = [context.names.gateway, context.names.name ?? context.names.gateway]
+        let prefixes: [String] =
+            owners.map(LocalTopics.prefix) + configuration.buckets.map { "covey-state/\($0.name)/" }
+        let settings: BrokerSettings = broker.settings(clientSuffix: "clearing")
+        let wanted: [String] = BrokerTopics(configuration, at: broker.name).publishedFilters
+        var topics: [String] = []
+        for prefix in prefixes {
+            guard let found = await settings.retainedMessagesIfReached(broker.topicRoot + prefix + "#") else {
+                return false
+            }
+            topics += found.keys.filter { topic in !wanted.contains { BrokerTopics.filter($0, covers: topic) } }
+        }
+        return await settings.deleteRetained(topics, clock: context.clock)
+    }
+}
+
+extension BrokerSettings {
+    private static let connectingTime: Duration = .seconds(10)
+
+    /// Deletes retained topics on a connection of its own. Returns `false` if the broker has not answered.
+    ///
+    /// - Parameter mayContinue: Is asked before each topic.
+    func deleteRetained(_ topics: [String], clock: any Environment.Clock, while mayContinue: () -> Bool = { true })
+        async -> Bool
+    {
+        guard !topics.isEmpty else { return true }
+        let link = PublishLink(settings: self, presence: nil, seed: .random(in: .min ... .max), events: { _ in })
+        async let _ = try? link.run(heartbeat: {})
+        let end: Duration = clock.uptime + Self.connectingTime
+        while link.connectionAge == nil, clock.uptime < end, !Task.isCancelled {
+            try? await clock.sleep(for: .milliseconds(20))
+        }
+        for topic in topics {
+            guard mayContinue() else { return false }
+            switch await link.publish(topic: topic, payload: [], retain: true) {
+            case .disconnected, .timedOut, .cancelled: return false
+            default: continue
+            }
+        }
+        return true
+    }
+}
