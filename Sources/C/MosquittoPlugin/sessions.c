@@ -3,8 +3,8 @@
 // - At a reload it checks the password of each session, and queues nothing more for those that fail. A session from its database has none.
 // - Its limits for a queue do not count messages with QoS 0.
 //
-// Version 2.0 shows subscriptions and deliveries only to callbacks that check access. These callbacks leave every decision about a
-// connected client to mosquitto's files. `StampPlugin.swift` writes the options.
+// Version 2.0 shows subscriptions and deliveries only to callbacks that check access. Besides the limits of sensors, these
+// callbacks leave every decision about a connected client to mosquitto's files. `StampPlugin.swift` writes the options.
 
 #include "sessions.h"
 
@@ -24,6 +24,7 @@
 #include "../CCovey/include/stamp_check.h"
 #include "loss_mark.h"
 #include "save_schedule.h"
+#include "sensor_limits.h"
 
 enum {
     GATEWAY_LIMIT = 64,
@@ -43,6 +44,7 @@ struct queue_size {
 };
 
 struct options {
+    char access_list[PATH_MAX];
     // The file of mosquitto's configuration that names the password file and the access list.
     char settings[PATH_MAX];
     char database[PATH_MAX];
@@ -71,6 +73,7 @@ struct sessions {
     struct options options;
     struct save_schedule schedule;
     struct loss_mark loss;
+    struct sensor_limits limits;
     // 0 unless a save is under way.
     uint64_t save_requested_at;
     // The last save that was due found too little free space.
@@ -166,6 +169,7 @@ static int on_access(int event, void *event_data, void *user_data) {
     if (check->access == MOSQ_ACL_READ && strcmp(check->topic, "$SYS/covey/stamps") == 0 && is_gateway(check->client)) {
         sessions->loss.since[LOSS_UNREPORTED] = 0;
     }
+    if (check->access == MOSQ_ACL_WRITE && refuses_message(&sessions->limits, check)) return MOSQ_ERR_ACL_DENIED;
     if (check->access == MOSQ_ACL_WRITE || check->topic[0] == '$' || mosquitto_client_clean_session(check->client)) {
         return MOSQ_ERR_PLUGIN_DEFER;
     }
@@ -185,10 +189,18 @@ static int on_access(int event, void *event_data, void *user_data) {
 // At a reload, a restored session keeps the rights of its user, as it does at a start. Whoever resumes it needs the password.
 static int on_login(int event, void *event_data, void *user_data) {
     (void)event;
-    (void)user_data;
     const struct mosquitto_evt_basic_auth *login = event_data;
+    if (refuses_login(&((struct sessions *)user_data)->limits, login)) return MOSQ_ERR_AUTH;
     const bool is_restored_subscriber = is_restored(login->client) && mosquitto_client_sub_count(login->client) > 0;
     return is_restored_subscriber ? MOSQ_ERR_SUCCESS : MOSQ_ERR_PLUGIN_DEFER;
+}
+
+static int on_reload(int event, void *event_data, void *user_data) {
+    (void)event;
+    (void)event_data;
+    struct sessions *sessions = user_data;
+    read_sensor_limits(&sessions->limits, sessions->options.access_list);
+    return MOSQ_ERR_SUCCESS;
 }
 
 static int on_disconnect(int event, void *event_data, void *user_data) {
@@ -317,10 +329,12 @@ static const struct {
 } callbacks[] = {
     {MOSQ_EVT_ACL_CHECK, on_access},          {MOSQ_EVT_BASIC_AUTH, on_login}, {MOSQ_EVT_DISCONNECT, on_disconnect},
     {MOSQ_EVT_CLIENT_OFFLINE, on_disconnect}, {MOSQ_EVT_MESSAGE, on_progress}, {MOSQ_EVT_TICK, on_progress},
+    {MOSQ_EVT_RELOAD, on_reload},
 };
 
 static void read_option(struct options *options, const char *key, const char *value) {
     if (strcmp(key, "settings") == 0) snprintf(options->settings, sizeof options->settings, "%s", value);
+    if (strcmp(key, "access_list") == 0) snprintf(options->access_list, sizeof options->access_list, "%s", value);
     if (strcmp(key, "database") == 0) snprintf(options->database, sizeof options->database, "%s", value);
     if (strcmp(key, "save_interval") == 0) options->save_interval = strtoull(value, NULL, 10) * 1000;
     if (strcmp(key, "queue_messages") == 0) options->queue_limit.messages = strtoull(value, NULL, 10);
@@ -342,6 +356,7 @@ struct sessions *covey_sessions_start(mosquitto_plugin_id_t *identifier, const s
     sessions->identifier = identifier;
     sessions->options = options;
     read_loss_mark(&sessions->loss, options.database);
+    read_sensor_limits(&sessions->limits, options.access_list);
     const struct queue_size limit = options.queue_limit;
     sessions->was_database_full = reaches(file_size(options.database), limit.bytes + limit.messages * STORED_MESSAGE_BYTES);
     for (size_t index = 0; index < sizeof callbacks / sizeof *callbacks; index++) {
@@ -361,5 +376,6 @@ void covey_sessions_stop(struct sessions *sessions) {
     for (size_t index = 0; index < sizeof callbacks / sizeof *callbacks; index++) {
         mosquitto_callback_unregister(sessions->identifier, callbacks[index].event, callbacks[index].function, NULL);
     }
+    free_sensor_limits(&sessions->limits);
     free(sessions);
 }

@@ -162,16 +162,18 @@ import Testing
         #expect(read(plugin)?.contains("plugin_opt_max_queued_messages 500\n") == true)
     }
 
-    @Test func `an upload that an earlier version left open stays open through commands and repairs`() throws {
+    @Test func `a command of a person keeps the limits that the gateway has asked for`() throws {
         let path = "/etc/mosquitto/covey-sensors.acl"
-        try write("user sensor\ntopic deny covey/#\ntopic readwrite #\nuser operator\ntopic readwrite #\n", to: path)
-        let request = try setup(["address": nil, "topic": "plant/+", "narrowed_topics": [String: [String]]()])
-        for _ in 0..<2 {
-            try services.install(#require(try setup(["address": nil])))
-            #expect(try services.follow(request).openTopics == ["plant/+"])
-            #expect(read(path)?.contains("plant") == false && read(path)?.contains("deny covey-set/#") == true)
-            try write("\0\0", to: path)
-        }
+        try services.install(#require(try setup(["address": nil])))
+        _ = try services.follow(
+            setup([
+                "address": nil, "topic": "plant/+", "narrowed_topics": [String: [String]](),
+                "commands": ["cmnd/pump/*"],
+            ]))
+        let list = read(path)
+        #expect(list?.contains("topic deny plant/+\n# no command cmnd/pump/*\n") == true)
+        try services.install(#require(try setup(["address": nil])))
+        #expect(read(path) == list)
     }
 
     @Test func `the plugin is named only while mosquitto starts with it`() throws {

@@ -224,12 +224,6 @@ package struct ConditionKind: Hashable, Sendable {
     package static let oldLoginValid = ConditionKind(
         "old-login-valid", .warning, "Sensors have a new login, and the old one is still valid.",
         remedy: "once all sensors have the new login, run sudo covey site password sensor --end-old")
-    package static let topicsOpen = ConditionKind(
-        "topics-open", .warning,
-        "Sensors may use the topics of an upload or a notifier, as they could before an upgrade.",
-        remedy:
-            "give the subscribers the login operator, then run sudo rm /var/lib/covey-setup/open-topics && sudo systemctl restart covey"
-    )
     package static let brokerRepaired = ConditionKind(
         "broker-repaired", .warning,
         "A damaged file of mosquitto or keepalived was set aside. "
@@ -416,7 +410,7 @@ package struct ConditionKind: Hashable, Sendable {
         ledgerUnbalanced,
         siteFileRefused, siteSetupNeeded, siteAddressUnheld, siteAddressDoubled, siteAddressUnguarded,
         siteVersionSetAside, siteFileWithdrawn, fileUnshared, siteAddressBypassed, clientsRefused, oldLoginValid,
-        topicsOpen, brokerRepaired,
+        brokerRepaired,
         inputAmbiguous, relayNotFollowing, relayConflict, relayOverridden, relayBlocked, relayUnproven, relayTripped,
         relayLockedOut,
         requirementUnknown, protectionMissing, alarmUnable, inputMissing, controlUnable, controlOverrun,

@@ -6,8 +6,8 @@ import TOMLConfiguration
 /// Which devices of one gateway are the site's. A reading does not say so itself, and any gateway may have to upload
 /// it.
 ///
-/// The encoding is the byte 1 and eight lists of texts: `shared`, `local`, `board`, `formerBoard`, `formerSite`,
-/// `siteNames`, `notifiers`, `defaultNotifiers`. The last four may be missing.
+/// The encoding is the byte 1 and ten lists of texts: `shared`, `local`, `board`, `formerBoard`, `formerSite`,
+/// `siteNames`, `notifiers`, `defaultNotifiers`, and the commands and topics of `limits`. The last six may be missing.
 struct DeviceOwnership: Hashable, Sendable {
     /// The ids of the site file's elements whose devices are the site's, perhaps with `{device}`.
     var shared: Set<String> = []
@@ -24,6 +24,8 @@ struct DeviceOwnership: Hashable, Sendable {
     /// Those of its `covey.toml`, which the site's alarms may name, and the ones for an alarm that names none.
     var notifiers: Set<String> = []
     var defaultNotifiers: Set<String> = []
+    /// What the brokers of its peers must refuse to sensors.
+    var limits: SensorLimits = SensorLimits()
 
     init() {}
 
@@ -39,7 +41,10 @@ struct DeviceOwnership: Hashable, Sendable {
 
     var encoded: [UInt8] {
         var bytes: [UInt8] = [1]
-        for names in [shared, local, board, formerBoard, formerSite, siteNames, notifiers, defaultNotifiers] {
+        let lists: [Set<String>] = [
+            shared, local, board, formerBoard, formerSite, siteNames, notifiers, defaultNotifiers,
+        ]
+        for names in lists + (limits == SensorLimits() ? [] : [limits.commands, limits.topicsOfPeers]) {
             bytes.append(list: names.sorted()) { $0.append(text: $1) }
         }
         return bytes
@@ -58,6 +63,7 @@ struct DeviceOwnership: Hashable, Sendable {
         if !reader.isAtEnd { formerSite = try names() }
         if !reader.isAtEnd { siteNames = try names() }
         if !reader.isAtEnd { (notifiers, defaultNotifiers) = try (names(), names()) }
+        if !reader.isAtEnd { (limits.commands, limits.topicsOfPeers) = try (names(), names()) }
     }
 }
 
@@ -154,6 +160,7 @@ final class SiteNames: Sendable {
         let notifiers = configuration.monitoring.notifiers.filter {
             !configuration.siteElements.contains(ElementName("notify", $0.name))
         }
+        ownership.limits = configuration.limitsForPeers
         ownership.notifiers = Set(notifiers.map(\.name))
         ownership.defaultNotifiers = Set(notifiers.defaultNames)
         for device in configuration.devices where configuration.isOfSite(device) {

@@ -21,8 +21,7 @@ struct BoardSetupCommand: ParsableCommand {
             for file in outcome.damaged { printMessage("a damaged file was rewritten, and is kept as \(file)") }
             request.send(
                 SetupRequest.Answer(
-                    setAside: outcome.setAside, damaged: outcome.damaged, restored: outcome.restored,
-                    openTopics: outcome.openTopics))
+                    setAside: outcome.setAside, damaged: outcome.damaged, restored: outcome.restored))
         } catch {
             // The gateway reports it. A failed unit would stay in `systemctl --failed` after its cause has gone.
             let message = (error as? Failure)?.message ?? "\(error)"

@@ -69,7 +69,7 @@ package struct AddressFiles {
     package var passwords: String { BrokerFiles.passwords(setup) }
 
     package var accessList: String {
-        BrokerFiles.site.accessList(setup, SensorAccess(setup, list: nil, record: nil), present: nil)
+        BrokerFiles.site.accessList(setup, SensorAccess(setup, ownPart: ""), present: nil)
     }
 
     /// It runs every second, so it starts no other program.

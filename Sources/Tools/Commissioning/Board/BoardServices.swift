@@ -18,8 +18,6 @@ package struct BoardServices {
         package var damaged: [String] = []
         /// The password files that were made again from their copies.
         package var restored: [String] = []
-        /// The filters of uploads and notifiers that stay open to sensors.
-        package var openTopics: [String] = []
     }
 
     /// Only root may enter it.
@@ -58,9 +56,7 @@ package struct BoardServices {
         return try exclusively {
             guard let setup else { return try removeAddress() }
             guard setup.address == nil ? hasBoardFiles : followsSite else { return Outcome() }
-            var outcome = try update(setup, startsAll: false)
-            outcome.openTopics = (setup.address == nil ? BrokerFiles.board : .site).access(setup, on: system).open
-            return outcome
+            return try update(setup, startsAll: false)
         }
     }
 

@@ -36,10 +36,6 @@ struct BrokerFiles {
         "listener \(port)\nallow_anonymous false\npassword_file \(passwordFile)\nacl_file \(accessFile)\n"
     }
 
-    func access(_ setup: BrokerSetup, on system: BoardSystem) -> SensorAccess {
-        SensorAccess(setup, list: system.read(accessFile), record: system.read(SensorAccess.recordFile))
-    }
-
     /// Also those of the plugin.
     func files(_ setup: BrokerSetup, settings: String, areSettingsDamaged: Bool, on system: BoardSystem) throws
         -> [ServiceFile]
@@ -53,14 +49,13 @@ struct BrokerFiles {
         let passwords = try Self.hashedPasswords(setup, on: system) + others.map { $0 + "\n" }.joined()
         let limit = setup.address == nil ? system.queueLimit : system.queueLimit.inSite
         let settings = limit.applied(to: settings, others: system.mosquittoSettings(with: "", in: self))
-        let access = access(setup, on: system)
-        let merged = accessList(setup, access, present: system.read(accessFile))
+        let present: String? = system.read(accessFile)
+        let access = SensorAccess(setup, ownPart: Self.ownPart(of: present ?? ""))
+        let merged = accessList(setup, access, present: present)
         // None of a person's lines stay then: without a damaged `user` or `deny`, the others would allow too much.
         let isListDamaged = !Self.isValid(accessList: merged)
         let list = isListDamaged ? accessList(setup, access, present: nil) : merged
         return [
-            // Before the list that refers to it.
-            access.record,
             ServiceFile(
                 path: passwordFile, text: passwords, access: .mosquitto, effect: .reloadBroker,
                 isDamaged: arePasswordsDamaged),
@@ -133,13 +128,13 @@ struct BrokerFiles {
         let users = setup.users.map { user in
             let further =
                 switch user.login {
-                case .sensor: access.denied.map { "topic deny \($0)\n" }.joined()
+                case .sensor: access.lines.map { $0 + "\n" }.joined()
                 case .gateway: "topic read $SYS/broker/log/#\ntopic read $SYS/covey/#\n"
                 case .operator: ""
                 }
             return "\nuser \(user.name)\n\(further)topic readwrite #\n"
         }
-        let own = (access.isMarked ? SensorAccess.mark : "") + users.joined()
+        let own = users.joined()
         let text = present ?? ""
         if let start = text.firstRange(of: Self.ownPart),
             let end = text[start.upperBound...].firstRange(of: Self.endOfOwnPart)
@@ -150,12 +145,9 @@ struct BrokerFiles {
         return mark + Self.ownPart + own + Self.endOfOwnPart + Self.linesOfPerson(in: text)
     }
 
-    /// The filters that Covey's part of an access list closes to sensors.
-    static func deniedTopics(in text: String) -> [String] {
-        // A file of an earlier version lacks the comments.
-        let start = text.firstRange(of: ownPart)?.upperBound ?? text.startIndex
-        return text[start...].split(separator: "\n").drop { !$0.hasPrefix("user sensor") }.dropFirst()
-            .prefix { $0.hasPrefix("topic deny ") }.map { String($0.dropFirst("topic deny ".count)) }
+    /// Returns an access list from Covey's part on. A file of an earlier version lacks the comments.
+    private static func ownPart(of text: String) -> Substring {
+        text[(text.firstRange(of: ownPart)?.upperBound ?? text.startIndex)...]
     }
 
     /// The lines that no version of Covey has written, each below its user.

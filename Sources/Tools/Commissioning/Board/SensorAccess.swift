@@ -1,53 +1,31 @@
 import Gateway
 import TOMLConfiguration
 
-/// Decides which topics a board closes to sensors.
-///
-/// A receiver may read an upload with the sensors' login. mosquitto would acknowledge the batches, and deliver none. So
-/// a topic that was in use and open before an upgrade stays open, until the owner deletes ``recordFile``.
+/// The lines of a board's access list that limit the sensors' login.
 struct SensorAccess {
-    /// It has a filter on each line.
-    static let recordFile = BoardServices.stateFolder + "/open-topics"
-    /// An access list without this line is that of an earlier version.
-    static let mark = "# Uploads and notifiers are closed to sensors, except for those in \(recordFile).\n"
+    private static let denial: String = "topic deny "
+    /// mosquitto skips these comments, and Covey's plugin reads them.
+    private static let commandLimit: String = "# no command "
+    private static let clientLimit: String = "# no client "
 
-    let denied: [String]
-    /// The filters of the set-up that stay open.
-    let open: [String]
-    /// `false` while the list of an earlier version has not been compared with a configuration.
-    let isMarked: Bool
-    /// It keeps the topics of removed uploads, as a rollback may bring those back.
-    private let recorded: [String]
+    let lines: [String]
 
-    /// - Parameters:
-    ///   - list: The access list as it is.
-    ///   - record: The text of ``recordFile``.
-    init(_ setup: BrokerSetup, list: String?, record: String?) {
-        let isOfEarlierVersion = list.map { !$0.contains(Self.mark) && $0.contains("user operator\n") } ?? false
-        let present = BrokerFiles.deniedTopics(in: list ?? "")
-        let published = setup.deniedTopics.filter { !BrokerSetup.ownFilters.contains($0) }
-        let earlier = (record ?? "").split(separator: "\n").map(String.init)
+    /// - Parameter ownPart: Covey's part of the access list as it is.
+    init(_ setup: BrokerSetup, ownPart: Substring) {
         guard setup.narrowedTopics != nil else {
             // Only the gateway knows its devices, uploads and notifiers.
-            let required = present.isEmpty ? setup.deniedTopics : BrokerTopics.reservedFilters + published
-            denied = present + required.filter { !present.contains($0) }
-            open = []
-            isMarked = !isOfEarlierVersion
-            recorded = earlier
+            let present: [String] = ownPart.split(separator: "\n").drop { !$0.hasPrefix("user sensor") }.dropFirst()
+                .prefix { [Self.denial, Self.commandLimit, Self.clientLimit].contains(where: $0.hasPrefix) }
+                .map(String.init)
+            let required: [String] = setup.deniedTopics.filter { present.isEmpty || $0 != BrokerTopics.valuesFilter }
+            lines = present + required.map { Self.denial + $0 }.filter { !present.contains($0) }
             return
         }
-        let kept = Set(earlier + (isOfEarlierVersion ? published : [])).filter { topic in
-            !present.contains { BrokerTopics.filter($0, covers: topic) }
-        }
-        let open = published.filter(kept.contains)
-        self.open = open
-        denied = setup.deniedTopics.filter { !open.contains($0) }.flatMap(setup.denials)
-        isMarked = true
-        recorded = kept.sorted()
-    }
-
-    var record: ServiceFile {
-        let text = recorded.map { $0 + "\n" }.joined()
-        return ServiceFile(path: Self.recordFile, text: text.isEmpty ? nil : text, access: .root, effect: .none)
+        let own: [String] = setup.deniedTopics.flatMap(setup.denials)
+        let limits: SensorLimits = setup.limits
+        lines =
+            (own + limits.topicsOfPeers.subtracting(own).sorted()).map { Self.denial + $0 }
+            + limits.commands.sorted().map { Self.commandLimit + $0 }
+            + limits.clients.sorted().map { Self.clientLimit + $0 }
     }
 }

@@ -30,6 +30,7 @@ enum StampPlugin {
             # Written by Covey, which replaces it.
             plugin \(file)
             plugin_opt_settings \(files.settingsFile)
+            plugin_opt_access_list \(files.accessFile)
             plugin_opt_database \(broker.databaseFile)
             plugin_opt_save_interval \(broker["autosave_interval"] == nil ? saveInterval : 0)
             plugin_opt_queue_messages \(messages)

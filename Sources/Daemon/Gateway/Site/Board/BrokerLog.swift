@@ -4,6 +4,7 @@
 /// 1798581682: New client connected from 10.0.0.7:43256 as bed3 (p2, c1, k60, u'sensor').
 /// 1798581682: Client bed3 disconnected, not authorised.
 /// 1798581682: Client bed3 disconnected due to oversize packet.
+/// 1798581682: covey: refused a command of button to cmnd/pump/POWER
 /// ```
 /// In place of the id of a refused client, version 2.0.11 writes `<unknown>`. Version 2.1 writes:
 /// ```
@@ -30,6 +31,7 @@ struct BrokerLog: Sendable {
     /// By the client's host, or by its id if the host is unknown.
     private var refusedLogins: [String: RefusedClient] = [:]
     private var oversized: [String: RefusedClient] = [:]
+    private var commanding: [String: RefusedClient] = [:]
     /// The user of each connection.
     private(set) var users: [String: String] = [:]
 
@@ -54,6 +56,8 @@ struct BrokerLog: Sendable {
             Self.count(client, in: &refusedLogins, now: now)
         } else if let id = text.between("Client ", " disconnected due to oversize packet.") {
             Self.count(id, in: &oversized, now: now)
+        } else if let id = text.between("covey: refused a command of ", " to ") {
+            Self.count(id, in: &commanding, now: now)
         } else if let (id, endpoint) = text.client(disconnectedFor: "not authorised") {
             if !id.hasPrefix("covey-") { Self.count(Self.host(of: endpoint), in: &refusedLogins, now: now) }
         } else if let (id, _) = text.client(disconnectedFor: "oversize packet") {
@@ -80,6 +84,11 @@ struct BrokerLog: Sendable {
     /// Hosts or ids, sorted.
     func clientsWithRefusedLogin(now: Duration) -> [String] {
         refusedLogins.filter { $0.value.count >= Self.reportedCount && now - $0.value.last < Self.memory }.keys.sorted()
+    }
+
+    /// Ids, sorted.
+    func clientsWithRefusedCommand(now: Duration) -> [String] {
+        commanding.filter { now - $0.value.last < Self.memory }.keys.sorted()
     }
 
     /// Ids, sorted.

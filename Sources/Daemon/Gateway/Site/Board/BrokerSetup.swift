@@ -30,14 +30,18 @@ package struct BrokerSetup: Hashable, Sendable {
     package let deniedTopics: [String]
     /// For those that could cut a device off, the filters to deny instead; `nil` if the devices are not known.
     package let narrowedTopics: [String: [String]]?
+    /// They apply only with ``narrowedTopics``, and do not change the ``digest``.
+    package private(set) var limits: SensorLimits = SensorLimits()
 
     /// The present one first.
     package var sensors: [BrokerUser] { users.filter { $0.login == .sensor } }
 
     /// `nil` if the gateway reads no broker that Covey sets up. Reads the passwords.
     ///
-    /// - Parameter peers: The names of the other gateways. They do not change the ``digest``.
-    package init?(_ configuration: GatewayConfiguration, peers: [String] = []) throws {
+    /// - Parameters:
+    ///   - peers: The names of the other gateways. They do not change the ``digest``.
+    ///   - ofPeers: The limits that these have announced.
+    package init?(_ configuration: GatewayConfiguration, peers: [String] = [], ofPeers: [SensorLimits] = []) throws {
         guard let broker = configuration.ownBroker else { return nil }
         let site = configuration.site?.address
         address = site.map {
@@ -49,6 +53,8 @@ package struct BrokerSetup: Hashable, Sendable {
         let denials = BrokerTopics(configuration, at: broker.name, peers: peers).denials
         deniedTopics = denials.filters.filter(Self.isOneLine)
         narrowedTopics = denials.narrowed.mapValues { $0.filter(Self.isOneLine) }
+        limits = configuration.sensorLimits(peers: peers, ofPeers: ofPeers)
+        for (_, path) in Self.limitKeys { limits[keyPath: path] = limits[keyPath: path].filter(Self.isOneLine) }
     }
 
     /// That of a board that is in no site, before it has a configuration.
@@ -92,6 +98,12 @@ package struct BrokerSetup: Hashable, Sendable {
 
 // The form in which the gateway gives it to the privileged unit.
 extension BrokerSetup {
+    private static var limitKeys: [(name: String, path: WritableKeyPath<SensorLimits, Set<String>>)] {
+        [("commands", \.commands), ("clients", \.clients), ("topics_of_peers", \.topicsOfPeers)]
+    }
+
+    var limitLists: [(name: String, texts: [String])] { Self.limitKeys.map { ($0, limits[keyPath: $1].sorted()) } }
+
     func write(to json: inout JSONWriter) {
         if let address {
             json.member("address", address.host)
@@ -102,6 +114,7 @@ extension BrokerSetup {
         json.key("users")
         json.object { json in for user in users { json.member(user.name, user.password) } }
         json.list("denied_topics", deniedTopics)
+        for (name, texts) in limitLists { json.list(name, texts) }
         guard let narrowedTopics else { return }
         json.key("narrowed_topics")
         json.object { json in for (topic, filters) in narrowedTopics { json.list(topic, filters) } }
@@ -124,6 +137,10 @@ extension BrokerSetup {
         deniedTopics = texts("denied_topics")
         narrowedTopics = json["narrowed_topics"].map { topics in
             Dictionary(topics.members.map { ($0.name, $0.value.elements.map { $0.string ?? "" }) }) { $1 }
+        }
+        for (name, path) in Self.limitKeys {
+            limits[keyPath: path] = Set(texts(name))
+            try require(texts(name).allSatisfy(Self.isOneLine), "limit of sensors")
         }
         if let address {
             try require(([address.host] + address.unicastPeers).allSatisfy(SiteConfiguration.isHost), "address")

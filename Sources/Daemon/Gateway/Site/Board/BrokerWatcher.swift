@@ -46,6 +46,13 @@ final class BrokerWatcher: Sendable {
                     .clientsRefused, "size", "the broker has refused a message of \(clients) for its size",
                     remedy: "publish messages of more than 16 MiB at another broker"))
         }
+        if let clients = Self.list(state.log.clientsWithRefusedCommand(now: now)) {
+            conditions.append(
+                Condition(
+                    .clientsRefused, "command",
+                    "the broker has refused a command of \(clients), as sensors may not switch a relay with rules",
+                    remedy: "give the login operator to a client that should"))
+        }
         if let clients = Self.list(state.bypassing), let address = site.context.configuration.site?.address {
             conditions.append(
                 Condition(

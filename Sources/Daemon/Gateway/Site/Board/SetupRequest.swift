@@ -13,14 +13,10 @@ package struct SetupRequest: Sendable {
         package var damaged: [String]
         /// The password files that were made again from their copies.
         package var restored: [String]
-        /// The filters of uploads and notifiers that stay open to sensors, as they were before an upgrade.
-        package var openTopics: [String]
 
         package init(
-            error: String? = nil, setAside: String? = nil, damaged: [String] = [], restored: [String] = [],
-            openTopics: [String] = []
+            error: String? = nil, setAside: String? = nil, damaged: [String] = [], restored: [String] = []
         ) {
-            self.openTopics = openTopics
             self.error = error
             self.setAside = setAside
             self.damaged = damaged
@@ -66,8 +62,7 @@ package struct SetupRequest: Sendable {
         return Answer(
             error: json["error"]?.string, setAside: json["set_aside"]?.string,
             damaged: json["damaged"]?.elements.compactMap(\.string) ?? [],
-            restored: json["restored"]?.elements.compactMap(\.string) ?? [],
-            openTopics: json["open_topics"]?.elements.compactMap(\.string) ?? [])
+            restored: json["restored"]?.elements.compactMap(\.string) ?? [])
     }
 
     // MARK: The unit
@@ -93,7 +88,6 @@ package struct SetupRequest: Sendable {
             json.member("set_aside", answer.setAside)
             json.list("damaged", answer.damaged)
             json.list("restored", answer.restored)
-            json.list("open_topics", answer.openTopics)
         }
         // The folder is gone if the gateway has been stopped.
         FolderOwner.act(in: folder) {

@@ -25,10 +25,10 @@ final class SetupWatcher: Sendable {
         var wantedInterface: String?
 
         /// Blocks.
-        init(_ configuration: GatewayConfiguration?, peers: [String] = []) {
+        init(_ configuration: GatewayConfiguration?, peers: [String] = [], ofPeers: [SensorLimits] = []) {
             guard let configuration else { return }
             let host = configuration.site?.address?.host
-            do { setup = try BrokerSetup(configuration, peers: peers) } catch {
+            do { setup = try BrokerSetup(configuration, peers: peers, ofPeers: ofPeers) } catch {
                 setupFault = host.map { _ in "the site's brokers cannot be set up: \(error)" }
                 lacksPasswords = host == nil
             }
@@ -57,7 +57,6 @@ final class SetupWatcher: Sendable {
         var changingEdition: Int?
         /// By the file that was set aside, of which a board has only a few.
         var repairs: [String: (warning: Condition, at: Duration)] = [:]
-        var openTopics: [String] = []
     }
 
     /// Longer than the start of keepalived.
@@ -110,13 +109,6 @@ final class SetupWatcher: Sendable {
     }
 
     var conditions: [Condition] {
-        let topics = state.withLock { $0.look.setup == nil ? [] : $0.openTopics }
-        guard !topics.isEmpty else { return serviceConditions }
-        let text = "sensors can read and forge the messages at \(topics.joined(separator: ", "))"
-        return serviceConditions + [Condition(.topicsOpen, "", text)]
-    }
-
-    private var serviceConditions: [Condition] {
         let state = state.withLock(\.self)
         let repairs = state.repairs.sorted { $0.key < $1.key }.map(\.value)
             .filter { site.clock.uptime - $0.at < Self.repairWarningTime }.map(\.warning)
@@ -199,7 +191,6 @@ final class SetupWatcher: Sendable {
                 state.look = look
                 state.edition = edition
                 if let answer { state.machine.answered(error: answer.error, now: now) }
-                if let answer, answer.error == nil { state.openTopics = answer.openTopics }
                 if let answer {
                     for (file, warning) in Self.repairWarnings(of: answer) { state.repairs[file] = (warning, now) }
                 }
@@ -223,14 +214,18 @@ final class SetupWatcher: Sendable {
     private func look() async -> Look {
         let configuration = site.context.configuration
         let peers = site.duties.machine.knownPeers
+        let ofPeers: [SensorLimits] = site.context.names.ownerships.filter { $0.key != site.gateway }.map(
+            \.value.limits)
         // A gateway without such a broker must not wait for its disk.
-        return configuration.ownBroker == nil ? Look(nil) : await site.onDisk { _ in Look(configuration, peers: peers) }
+        return configuration.ownBroker == nil
+            ? Look(nil) : await site.onDisk { _ in Look(configuration, peers: peers, ofPeers: ofPeers) }
     }
 
     private func settings(of look: Look) -> String? {
         guard runtimeFolder != nil else { return nil }
         if let setup = look.setup {
             return setup.digest + (look.wantedInterface ?? "") + setup.deniedTopics.flatMap(setup.denials).joined()
+                + setup.limitLists.flatMap(\.texts).joined()
         }
         if look.lacksPasswords { return "passwords" }
         // A gateway that has lost its site file leaves the board as it is.
