@@ -1,3 +1,4 @@
+import NIOCore
 import NIOHTTP1
 package import TLS
 
@@ -18,7 +19,7 @@ package struct Access: Sendable {
     private let readTokens: [String]
     private let controlTokens: [String]
     private let holders: [String: String]
-    /// The names that a request may have in `Host`, in lower case; empty for any.
+    /// The names that a request may have in `Host`, in lower case.
     private let hosts: [String]
     let tls: TLSContext?
 
@@ -51,11 +52,14 @@ package struct Access: Sendable {
         return token.flatMap { role(of: $0) } ?? (readTokens.isEmpty && endpoint.isLocal ? .read : .none)
     }
 
-    /// A web site can point its own name at this machine (DNS rebinding). Its requests then have that name. Browsers
-    /// always send the field.
-    func accepts(host field: String?) -> Bool {
-        guard let field, !hosts.isEmpty else { return true }
-        return hosts.contains(Self.name(ofHost: field))
+    /// A web site can point its own name at this machine (DNS rebinding). Its requests then have that name, as browsers
+    /// always send the field. It cannot do so with `localhost` or an address, and it has no token.
+    func accepts(_ request: HTTPRequestHead, on endpoint: APIEndpoint) -> Bool {
+        guard let name: String = request.headers.first(name: "host").map(Self.name) else { return true }
+        if hosts.contains(name) { return true }
+        guard role(of: nil, on: endpoint) == .read else { return hosts.isEmpty }
+        let hasToken: Bool = request.bearerToken.flatMap { role(of: $0) } != nil
+        return name == "localhost" || (try? SocketAddress(ipAddress: name, port: 0)) != nil || hosts.isEmpty && hasToken
     }
 
     /// Removes the port, and the brackets of an IPv6 address.

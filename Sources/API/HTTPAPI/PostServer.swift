@@ -79,7 +79,11 @@ private struct PostResponder: HTTPResponder {
     func answer(_ request: HTTPRequestHead, body: [UInt8]) async throws -> Bool {
         let (path, fields) = Self.parts(of: request.uri, hasBody: !body.isEmpty)
         if !allowsBrowsers, request.isOfWebPage {
-            let error = APIError(.forbidden, "requests of web pages are refused, as allow_browsers is false")
+            let error = APIError(
+                .forbidden,
+                token == nil
+                    ? "requests of web pages need a token_file"
+                    : "requests of web pages are refused, as allow_browsers is false")
             await noteRefusal(error)
             return try await send(error, for: request)
         }

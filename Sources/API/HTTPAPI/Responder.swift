@@ -17,7 +17,7 @@ struct Responder: HTTPResponder {
     func isAuthorized(_ request: HTTPRequestHead) -> Bool { role(request.bearerToken) >= .read }
 
     func answer(_ request: HTTPRequestHead, body: [UInt8]) async throws -> Bool {
-        guard access.accepts(host: request.headers.first(name: "host")) else {
+        guard access.accepts(request, on: endpoint) else {
             let error = APIError(
                 .forbidden, "this gateway does not answer under that name", hint: "add it to `hosts` in [api]")
             return try await send(error, for: request)

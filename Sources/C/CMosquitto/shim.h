@@ -20,22 +20,6 @@ static inline int covey_mosquitto_keep_properties(
     return result == MOSQ_ERR_INVAL ? MOSQ_ERR_SUCCESS : result;
 }
 
-/* Blocking: tries one address after the other. The library forgets properties that were kept, so they are given again. */
-static inline int covey_mosquitto_connect_any(
-    struct mosquitto *client, const char *host, int port, int keep_alive, uint32_t session_expiry, int has_session)
-{
-    mosquitto_property *properties = NULL;
-    if (has_session) {
-        int result = mosquitto_property_add_int32(&properties, MQTT_PROP_SESSION_EXPIRY_INTERVAL, session_expiry);
-        if (result != MOSQ_ERR_SUCCESS) return result;
-    }
-    int result = mosquitto_connect_bind_v5(client, host, port, keep_alive, NULL, properties);
-    int system_error = errno;
-    mosquitto_property_free_all(&properties);
-    errno = system_error;
-    return result;
-}
-
 /* The smoothed round trip of a TCP connection in microseconds; 0 where the kernel does not say. */
 static inline uint32_t covey_round_trip_microseconds(int socket_descriptor)
 {

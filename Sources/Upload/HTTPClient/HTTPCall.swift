@@ -10,6 +10,8 @@ package struct HTTPCall: Sendable {
         package let outcome: SendOutcome
         /// `true` if the server has refused the request, and offers digest authentication.
         package var asksForDigest = false
+        /// The same for basic authentication.
+        package var asksForBasic: Bool = false
         /// It differs between servers, but not between like answers of one; `nil` if there was no answer.
         package var signature: UInt64?
         /// `true` for a success with a web page, which may come from the receiver or from a captive portal.

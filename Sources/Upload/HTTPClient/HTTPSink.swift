@@ -164,16 +164,16 @@ package final class HTTPSink: Sink {
                 : answer.outcome(
                     for: nil, confirmation: configuration.confirmation,
                     acceptsPage: call.url.lowercased().hasPrefix("https:"), now: wallNow())
-            let asksForDigest =
-                answer.status == 401
-                && answer.headers.fields.contains {
-                    $0.name.lowercased() == "www-authenticate" && $0.value.lowercased().contains("digest ")
-                }
+            let challenges: [String] = answer.headers.fields.filter {
+                answer.status == 401 && $0.name.lowercased() == "www-authenticate"
+            }.map { $0.value.lowercased() }
             let isDoubtful =
                 outcome.failure != nil && (200..<300).contains(answer.status) && answer.isPage
                 && configuration.confirmation == nil
             return HTTPCall.Answer(
-                status: answer.status, body: answer.body, outcome: outcome, asksForDigest: asksForDigest,
+                status: answer.status, body: answer.body, outcome: outcome,
+                asksForDigest: challenges.contains { $0.contains("digest ") },
+                asksForBasic: challenges.contains { $0.contains("basic") },
                 signature: answer.signature, isDoubtful: isDoubtful)
         } catch {
             return HTTPCall.Answer(failure: await sink.reason(of: error))

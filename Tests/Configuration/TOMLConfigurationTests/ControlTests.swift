@@ -56,7 +56,7 @@ private let cluster = "\n[cluster]\nlisten = '127.0.0.1:1'\n"
     @Test func `the timer of a Zigbee relay needs its endpoint, and has a limit`() throws {
         let device =
             "\(relay)commands = 'zigbee2mqtt'\ncommand_topic = 'z/p/set'\nendpoint = 'l2'\ndead_man_timer = '2 h'\n"
-        #expect(faults(device).contains { $0.contains(#"{"state_l2":"ON""#) })
+        #expect(faults(device).contains { $0.contains("`countdown`") })
         let notes = try loaded(device + #"verbs.on = { payload = '{"state":"ON","on_time":{timer}}', state = 'ON' }"#)
             .notes
         #expect(["6553 s", "a different relay"].allSatisfy { text in notes.contains { $0.message.contains(text) } })

@@ -37,7 +37,7 @@ secure = Gateway("secure", SECURE + f"""
     token_file = "short"
     allow_browsers = false
     """)
-plain = Gateway("plain", 'hosts = ["localhost", "127.0.0.1"]')
+plain = Gateway("plain")
 
 
 def exchange(port, request):
@@ -97,7 +97,8 @@ for cipher, is_accepted in ("ECDHE-ECDSA-AES128-SHA", False), ("ECDHE-ECDSA-AES1
 # Other web sites.
 assert [status(plain.port, "GET /v1/version", f"Host: {host}") for host in ("LocalHost:1", "127.0.0.1", "other.example")] == [200, 200, 403]
 assert status(guarded, "POST /?token=x", "Origin: http://other.example", body='{"t":3}') == 403
-until("it takes readings", lambda: status(plain.inlet, "POST /a", "Origin: http://other.example", body='{"t":3}') == 200)
+until("it takes readings", lambda: status(plain.inlet, "POST /a", body='{"t":3}') == 200)
+assert status(plain.inlet, "POST /a", "Origin: http://other.example", body='{"t":-40}') == 403
 assert "x-content-type-options: nosniff" in exchange(plain.port, "GET / HTTP/1.1\r\n\r\n")
 
 # A body that is too large is refused before it is sent.

@@ -84,7 +84,7 @@ gateway = Gateway("north", broker.toml + "".join([
 expect(gateway, {"plug/switch:0.apower": (812.4, "W"), "one/switch:0.aenergy.total": (1200.5, "Wh"), "one/switch:0.output": True})
 expect(gateway, {"old/meters.0.power": (70, "W"), "old/meters.0.total": (600, "Wmin"), "old/emeters.0.total": (9, "Wh")})
 assert "old/ext_temperature.0.tC" not in latest(gateway)
-assert ("/rpc/Switch.GetStatus?id=0", "Basic") not in logins and logins.count(("/rpc/Shelly.GetStatus", "Basic")) == 1
+assert "Basic" not in [scheme for _, scheme in logins]
 until("the wrong password is named", lambda: "check the login: username and password_file" in str(state(gateway, "locked")))
 
 expect(gateway, {"logger/air": (21.5, "°C"), "logger/fan": True})

@@ -52,8 +52,8 @@ extension APIConfiguration {
         }
         hosts =
             table.optional(
-                "hosts", .list(of: hostName), unset: "any",
-                "The host names that `listen` responds to, without a port. If there is no token, this stops other websites from reading data through a visitor's browser."
+                "hosts", .list(of: hostName), unset: "any with `read_token_file`",
+                "The host names that `listen` responds to, such as that of a proxy. Without a read token, it always responds to `localhost` and IP addresses."
             ) ?? []
         webListen = table.value(
             "web_listen", .hostPort(example: "0.0.0.0:8474"), default: Self.defaultWebListen,

@@ -36,10 +36,11 @@ struct PostSettings: DriverConnector {
         trimsSlash = table.value(
             "trim_slash", .flag, default: false, inSite: true,
             "Treats `/NAME/` as the same device as `/NAME`. Forms are always treated this way.")
-        allowsBrowsers = table.value(
-            "allow_browsers", .flag, default: true, inSite: true,
-            "`false` rejects requests from web pages. Otherwise, if there is no token, any website that someone visits could send readings."
-        )
+        allowsBrowsers =
+            table.optional(
+                "allow_browsers", .flag, unset: "only with `token_file`", inSite: true,
+                "Accepts requests from web pages. Without a token, any website that someone visits could then send readings."
+            ) ?? (tokenFile != nil)
         guard let listen else { return nil }
         host = listen.host
         port = listen.port

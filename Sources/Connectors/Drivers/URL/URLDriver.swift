@@ -21,8 +21,9 @@ struct URLDriver: LocalDriver {
                 // One byte beyond the limit shows that the payload is too long.
                 call.answerBytes = Limits.payloadBytes + 1
                 var answer = await HTTPSink.perform(call, with: request, by: Self.transport)
-                if answer.asksForDigest, !request.usesDigest, request.username != nil {
-                    request.usesDigest = true
+                let wantsBasic: Bool = answer.asksForBasic && !answer.asksForDigest && settings.mayUseBasic
+                if request.username != nil, request.usesDigest ? wantsBasic : answer.asksForDigest {
+                    request.usesDigest.toggle()
                     answer = await HTTPSink.perform(call, with: request, by: Self.transport)
                 }
                 try Task.checkCancellation()

@@ -18,15 +18,17 @@ struct URLSettings: DriverConnector {
     var request: HTTPSinkConfiguration
     var format: PayloadFormat
     var interval: Duration
+    /// `true` if a device that asks for the password itself gets it.
+    private(set) var mayUseBasic: Bool = true
     private var isShared: Bool
 
     init?(_ table: TableReader) {
         let request = HTTPSinkConfiguration(
             table, example: "http://10.0.0.9/status", mayCompress: false, mayConfirm: false)
         let usesDigest = table.when(table.has("username"), "with `username`") {
-            table.value(
-                "digest", .flag, default: false, inSite: true,
-                "Uses only digest authentication, so that the password is never sent. Otherwise digest is tried after basic authentication fails."
+            table.optional(
+                "digest", .flag, unset: "over `http://`, whichever the device asks for", inSite: true,
+                "`true` uses only digest authentication, which never sends the password. `false` sends it without being asked."
             )
         }
         format = table.payloadFormat(isPolled: true)
@@ -35,7 +37,9 @@ struct URLSettings: DriverConnector {
         isShared = table.isShared()
         guard let request else { return nil }
         self.request = request
-        self.request.usesDigest = usesDigest ?? false
+        let declared: Bool? = usesDigest.flatMap(\.self)
+        self.request.usesDigest = declared ?? (request.username != nil && !request.url.lowercased().hasPrefix("https:"))
+        mayUseBasic = declared != true
         if format.decoder == .shelly { format.decoding.metric = Self.component(in: request.url) }
         // A device that trickles would delay the next reading.
         self.request.timeout = .total(request.timeout.patience)

@@ -21,13 +21,15 @@ final class PostgresConnection {
     private var startedAt = ContinuousClock.now
     private var watch = ProgressWatch(.standard)
 
-    init(url: String, passwordFile: String?, timeout: RequestTimeout) throws(Failure) {
+    init(url: String, passwordFile: String?, caFile: String?, timeout: RequestTimeout) throws(Failure) {
         guard let library = covey_load_pq()?.pointee else { throw Failure(message: "install the package libpq5") }
         // The URL overrides the settings before it.
-        var settings = [
-            ("connect_timeout", "\(max(2, timeout.patience.components.seconds))"), ("application_name", "covey"),
-            ("keepalives_idle", "60"), ("dbname", url), ("client_encoding", "UTF8"),
-        ]
+        let tls = PostgresTLS(url: url, caFile: caFile)
+        var settings =
+            tls.settings + [
+                ("connect_timeout", "\(max(2, timeout.patience.components.seconds))"), ("application_name", "covey"),
+                ("keepalives_idle", "60"), ("dbname", url), ("client_encoding", "UTF8"),
+            ]
         do { if let passwordFile { settings.append(("password", try password(in: passwordFile))) } } catch {
             throw Failure(message: error.description)
         }
@@ -36,7 +38,11 @@ final class PostgresConnection {
         defer { for text in keys + values { free(UnsafeMutablePointer(mutating: text)) } }
         (self.library, self.timeout, connection) = (library, timeout, library.PQconnectdbParams(keys, values, 1))
         guard library.PQstatus(connection) == CONNECTION_OK, library.PQsetnonblocking(connection, 1) == 0 else {
-            throw lastFailure
+            var failure: Failure = lastFailure
+            if tls.isImplied, ["SSL", "certificate"].contains(where: failure.message.contains) {
+                failure.message += "; set `ca_file` for its certificate, or choose an sslmode in `url`"
+            }
+            throw failure
         }
         _ = library.PQsetNoticeProcessor(connection, { _, _ in }, nil)
     }

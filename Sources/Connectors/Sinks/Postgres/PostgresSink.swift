@@ -37,6 +37,7 @@ package actor PostgresSink: Sink {
     private let url: String
     private let table: String
     private let passwordFile: String?
+    private let caFile: String?
     private let timeout: RequestTimeout
     private let thread: ThreadExecutor
     private let meter: TrafficMeter
@@ -54,12 +55,14 @@ package actor PostgresSink: Sink {
 
     /// `table`: `NAME` or `SCHEMA.NAME`, of letters, digits and `_`.
     package init(
-        url: String, table: String, passwordFile: String?, timeout: RequestTimeout, meter: TrafficMeter = TrafficMeter()
+        url: String, table: String, passwordFile: String?, caFile: String? = nil, timeout: RequestTimeout,
+        meter: TrafficMeter = TrafficMeter()
     ) throws(ThreadError) {
         self.meter = meter
         self.url = url
         self.table = table.split(separator: ".").map { "\"\($0)\"" }.joined(separator: ".")
         self.passwordFile = passwordFile
+        self.caFile = caFile
         self.timeout = timeout
         thread = try ThreadExecutor(name: "postgres")
     }
@@ -195,7 +198,7 @@ package actor PostgresSink: Sink {
     }
 
     private func connect(isProbe: Bool) throws(PostgresConnection.Failure) {
-        let new = try PostgresConnection(url: url, passwordFile: passwordFile, timeout: timeout)
+        let new = try PostgresConnection(url: url, passwordFile: passwordFile, caFile: caFile, timeout: timeout)
         let create = """
             CREATE TABLE IF NOT EXISTS \(table) (t timestamptz NOT NULL, gateway text NOT NULL, device text NOT NULL,
                 metric text NOT NULL, unit text, quality text NOT NULL, value double precision, text text,

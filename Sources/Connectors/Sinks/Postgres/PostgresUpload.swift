@@ -15,18 +15,23 @@ struct PostgresUpload: SinkConnector {
 
     let tableName: String
     let passwordFile: String?
+    let caFile: String?
     let timeout: RequestTimeout
 
     init?(_ table: TableReader) {
         let url = table.required(
             "url", ValueType.url.checked("`postgresql://USER@HOST[:PORT]/DATABASE`", Self.checkURL),
             example: #""postgresql://covey@127.0.0.1/site""#, inSite: true,
-            "A libpq connection URI without a password.")
+            "A libpq connection URI without a password. Outside the local network, the default `sslmode` is `verify-full`."
+        )
         tableName = table.value(
             "table", ValueType.identifier.checked("`NAME` or `SCHEMA.NAME`", Self.checkTable), default: "readings",
             inSite: true,
             "The table for the readings. It is created if it does not exist.")
         passwordFile = table.optional("password_file", .secretFile, inSite: true, "The password of the database user.")
+        caFile = table.optional(
+            "ca_file", .certificateFile, unset: "the system's CAs", inSite: true,
+            "The CA certificates used to verify the server. It makes `verify-full` the default everywhere.")
         timeout = table.timeout()
         guard let url else { return nil }
         self.url = url
@@ -91,7 +96,7 @@ struct PostgresUpload: SinkConnector {
 
     func makeSink(_ context: SinkContext) throws -> any Sink {
         try PostgresSink(
-            url: url, table: tableName, passwordFile: passwordFile, timeout: context.limited(timeout),
+            url: url, table: tableName, passwordFile: passwordFile, caFile: caFile, timeout: context.limited(timeout),
             meter: context.meter)
     }
 }

@@ -14,8 +14,8 @@ extension Connection {
             guard target.needsSearch else {
                 return mosquitto_connect_bind_async(client, target.host, Int32(settings.port), keepAlive, target.from)
             }
-            return covey_mosquitto_connect_any(
-                client, target.host, Int32(settings.port), keepAlive, sessionExpiry ?? 0, sessionExpiry == nil ? 0 : 1)
+            // This call tries one address after the other, and forgets the properties that were kept.
+            return mosquitto_connect_bind_v5(client, target.host, Int32(settings.port), keepAlive, nil, properties)
         }
         if thread.isStopping { throw .stopped }
         guard result == MOSQ_ERR_SUCCESS.result || result == MOSQ_ERR_CONN_PENDING.result else {

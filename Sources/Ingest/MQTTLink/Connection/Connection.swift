@@ -44,10 +44,15 @@ final class Connection {
 
     /// Limit for the collected log lines of the library. The first ones explain a failure.
     private static let noteLimit = 8
+    /// The library reads each packet whole, so a huge one could take all memory at each connection. The broker drops
+    /// those beyond this size. Covey's own brokers accept no more.
+    private static let packetLimit: UInt32 = 16 << 20
 
     let client: OpaquePointer
     let settings: BrokerSettings
     let version: MQTTVersion
+    /// Those of CONNECT; `nil` with MQTT 3.1.1.
+    private(set) var properties: OpaquePointer?
     /// Requested expiry of a persistent session in seconds (MQTT 5); `nil` for other sessions.
     private(set) var sessionExpiry: UInt32?
     weak var owner: (any ConnectionOwner)?
@@ -85,10 +90,13 @@ final class Connection {
                 throw unusable("the last will's topic \(will.topic)", result)
             }
         }
-        if version != .version311, session == .persistent { try keepSessionExpiry() }
+        if version != .version311 { try keepProperties(session) }
     }
 
-    deinit { mosquitto_destroy(client) }
+    deinit {
+        mosquitto_destroy(client)
+        mosquitto_property_free_all(&properties)
+    }
 
     /// -1 once the connection is gone.
     var socket: Int32 { mosquitto_socket(client) }
@@ -217,17 +225,18 @@ final class Connection {
         guard result == MOSQ_ERR_SUCCESS.result else { throw unusable("the TLS files", result) }
     }
 
-    private func keepSessionExpiry() throws(LinkEnd) {
-        var properties: OpaquePointer?
-        defer { mosquitto_property_free_all(&properties) }
-        let seconds = UInt32(settings.sessionExpiry.components.seconds)
-        sessionExpiry = seconds
-        var result = mosquitto_property_add_int32(
-            &properties, Int32(MQTT_PROP_SESSION_EXPIRY_INTERVAL.rawValue), seconds)
-        if result == MOSQ_ERR_SUCCESS.result {
-            result = covey_mosquitto_keep_properties(client, settings.host, properties)
+    private func keepProperties(_ session: Session) throws(LinkEnd) {
+        func check(_ result: Int32) throws(LinkEnd) {
+            guard result == MOSQ_ERR_SUCCESS.result else { throw unusable("the properties of the connection", result) }
         }
-        guard result == MOSQ_ERR_SUCCESS.result else { throw unusable("the session expiry", result) }
+        sessionExpiry = session == .persistent ? UInt32(settings.sessionExpiry.components.seconds) : nil
+        let wanted: [(mqtt5_property, UInt32?)] = [
+            (MQTT_PROP_MAXIMUM_PACKET_SIZE, Self.packetLimit), (MQTT_PROP_SESSION_EXPIRY_INTERVAL, sessionExpiry),
+        ]
+        for case let (property, value?) in wanted {
+            try check(mosquitto_property_add_int32(&properties, Int32(property.rawValue), value))
+        }
+        try check(covey_mosquitto_keep_properties(client, settings.host, properties))
     }
 
     private func unusable(_ what: String, _ result: Int32) -> LinkEnd {

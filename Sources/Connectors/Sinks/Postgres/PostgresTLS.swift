@@ -1,0 +1,35 @@
+import Model
+import Posix
+import Settings
+
+/// The TLS of a connection: verified outside the local network, unless the URL has an `sslmode`.
+struct PostgresTLS {
+    /// libpq knows the word `system` only from version 16.
+    private static let systemAuthorities: String = "/etc/ssl/certs/ca-certificates.crt"
+
+    /// Settings of libpq, which the URL overrides.
+    private(set) var settings: [(String, String)] = []
+    /// `true` if only the place of the server demands verification.
+    let isImplied: Bool
+
+    /// Blocks while it resolves the host.
+    init(url: String, caFile: String?) {
+        let parameters: [Substring] = url.drop { $0 != "?" }.dropFirst().split(separator: "&")
+        func value(_ key: String) -> Substring? {
+            parameters.last { $0.hasPrefix(key + "=") }?.dropFirst(key.count + 1)
+        }
+        let server: Substring? = Address.parts(url)?.authority.split(separator: "@", omittingEmptySubsequences: false)
+            .last
+        // Any other text is the path of a socket.
+        let hosts: [String] = (value("hostaddr") ?? value("host") ?? server ?? "").split(separator: ",").compactMap {
+            Address.split(String($0))?.host
+        }
+        isImplied = value("sslmode") == nil && caFile == nil && !hosts.allSatisfy(isPrivateHost)
+        if isImplied || caFile != nil { settings.append(("sslmode", "verify-full")) }
+        // With authorities, `require` would verify too.
+        if let file: String = caFile ?? (isImplied || value("sslmode") == "verify-full" ? Self.systemAuthorities : nil)
+        {
+            settings.append(("sslrootcert", file))
+        }
+    }
+}
