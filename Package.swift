@@ -407,8 +407,8 @@ addFolder(
         module(
             "Backup",
             [
-                "CZlib", "Console", "Gateway", "LogFormat", "Model", "Posix", "RingLog", "RingTools", "SavedFiles",
-                "Settings", "TOMLConfiguration",
+                "CZlib", "Console", "Gateway", "LogFormat", "Model", "Posix", "RingLog", "RingTools", "Rules",
+                "SavedFiles", "Settings", "TOMLConfiguration",
             ], small),
         module("APIClient", ["APIDocuments", "Console", "Model", "Posix"], small),
         module("Manual", ["APIDocuments", "GatewayStatus", "Model", "SavedFiles", "Settings"], small),

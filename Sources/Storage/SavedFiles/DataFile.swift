@@ -87,7 +87,7 @@ package struct DataFile: Hashable, Sendable {
     package static let trial = DataFile("site/trial", .whole, "the trial status of a new site file") {
         $0.worth = .replaceable
     }
-    /// No backup has it: an override or a run of a pump must not begin again months later.
+    /// A backup has only a part of it, in its manifest: a run of a pump must not begin again months later.
     package static let rules = DataFile(
         "site/rules", .whole, "the overrides, silences, active alarms, run times and energy totals"
     ) { $0.remedy = "a peer restores them automatically; without one, check covey relays and set the overrides again" }

@@ -97,7 +97,11 @@ package final class BackupFile {
             do {
                 let lock = try InstanceLock(directory: directory)
                 Self.removeStage(stage)
-                do { try fill(stage, extent: extent, without: kept) } catch let error as SystemError {
+                // A board that keeps its readings also knows the later overrides.
+                let own: [UInt8]? = kept.isEmpty ? nil : DataDirectory(visiting: directory).restorableRules
+                do { try fill(stage, extent: extent, without: kept, rules: own ?? manifest.rules) } catch let error
+                    as SystemError
+                {
                     throw Failure(.unhealthy, "\(error); nothing was changed. The card must be writable, and have room")
                 }
                 return try withExtendedLifetime(lock) {
@@ -129,8 +133,13 @@ package final class BackupFile {
         return lost.contains(statistics) || !File.exists("\(directory)/\(statistics)") ? [ring] : [ring, statistics]
     }
 
-    private func fill(_ stage: String, extent: Extent, without kept: Set<String>) throws {
+    private func fill(_ stage: String, extent: Extent, without kept: Set<String>, rules: [UInt8]?) throws {
         try File.makeDirectory(stage)
+        if let rules, case .all = extent {
+            let file: String = "\(stage)/\(DataFile.rules.pattern)"
+            try File.makeDirectory(Paths.folder(of: file))
+            try File.replace(file, with: rules)
+        }
         let restoresRing = manifest.ringBytes > 0 && !kept.contains(DataFile.ring.pattern)
         if restoresRing {
             try File.replace(stage + "/ring", with: [])

@@ -30,6 +30,8 @@ package struct BackupManifest: Sendable {
     package var damage: [Damage] = []
     /// Identifies each earlier loss that the gateway has recorded. Its files are sound again, but lack what was lost.
     package var losses: [String] = []
+    /// See `RuleEngine.restorablePart`. It is no entry of its own, as 0.4.0 refuses a backup with an unknown one.
+    package var rules: [UInt8]?
 
     package struct Damage: Hashable, Sendable {
         package let file: String
@@ -54,6 +56,7 @@ package struct BackupManifest: Sendable {
             json.member("address", address)
             json.list("peers", peers)
             if !losses.isEmpty { json.list("losses", losses) }
+            if let rules { json.member("rules", rules.hexText) }
             guard !damage.isEmpty else { return }
             json.key("damage")
             json.object { json in for item in damage { json.member(item.file, item.text) } }
@@ -72,6 +75,7 @@ extension BackupManifest {
         address = json["address"]?.string
         peers = json["peers"]?.elements.map(\.plain) ?? []
         losses = json["losses"]?.elements.map(\.plain) ?? []
+        rules = json["rules"]?.string.flatMap { [UInt8](hexText: $0) }
         damage = json["damage"]?.members.map { Damage(file: $0.name, text: $0.value.plain) } ?? []
     }
 }

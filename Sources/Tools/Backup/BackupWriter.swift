@@ -6,6 +6,7 @@ package import Model
 import Posix
 import RingLog
 import RingTools
+import Rules
 import SavedFiles
 import Settings
 package import TOMLConfiguration
@@ -55,6 +56,7 @@ package struct BackupWriter {
                 "\($0.file) \($0.time.rawValue)"
             }
             manifest.damage = unsavedData(withReadings: withReadings)
+            manifest.rules = store.files.restorableRules
             let named = try readNamedFiles(for: &manifest)
             let data = store.files.inspect(where: isWanted)
             for file in data {
@@ -188,6 +190,19 @@ package struct BackupWriter {
 
     private static func refusal(_ error: SystemError) -> Failure {
         Failure(.unhealthy, error.description + "; the gateway's user must be able to read it")
+    }
+}
+
+extension DataDirectory {
+    /// It must fit a manifest as hexadecimal text. The history has a limit far below that.
+    private static let rulesLimit: Int = 400 << 10
+
+    /// The alarm history, and what holds relays off; `nil` if there is none.
+    var restorableRules: [UInt8]? {
+        guard case .bytes(let saved) = inspect(where: { $0 == .rules }).first?.source else { return nil }
+        return RuleEngine.restorablePart(of: saved, run: .random(in: .min ... .max)).flatMap {
+            $0.count <= Self.rulesLimit ? $0 : nil
+        }
     }
 }
 

@@ -64,7 +64,10 @@ struct BackupRestoration {
         if keepsReadings { try report.say("the readings that this board had are still in use") }
         if peers.isEmpty {
             if !keepsReadings { try report.say("readings from after the backup are missing, unless a sink has them") }
-            try report.say("a backup has no overrides and silences: give those again that must still hold")
+            try report.say(
+                backup.manifest.rules == nil
+                    ? "this backup has no overrides and silences: give those again that must still hold"
+                    : "relays that were held off at that time still are: give other overrides and silences again")
         }
         for damage in backup.manifest.damage {
             try report.say("this backup is incomplete, as its card was damaged: \(printable(damage.text))")
