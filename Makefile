@@ -421,8 +421,8 @@ install: release
 	install -D -m 644 -t $(DESTDIR)$(PREFIX)/lib/covey $(BUILD)/stamps.so
 	install -D -m 755 -t $(DESTDIR)$(PREFIX)/lib/covey Deploy/install-stamps
 	Deploy/install-adapters.sh $(DESTDIR)$(PREFIX)
-	install -D -m 644 -t $(DESTDIR)$(PREFIX)/lib/systemd/system Deploy/covey{,-outputs,-setup}.service Deploy/covey-setup.path
-	sed -i 's|/usr/bin/covey|$(PREFIX)/bin/covey|' $(DESTDIR)$(PREFIX)/lib/systemd/system/covey{,-outputs,-setup}.service
+	install -D -m 644 -t $(DESTDIR)$(PREFIX)/lib/systemd/system Deploy/covey{,-outputs,-setup,-backup}.service Deploy/covey-setup.path Deploy/covey-backup.timer
+	sed -i 's|/usr/bin/covey|$(PREFIX)/bin/covey|' $(DESTDIR)$(PREFIX)/lib/systemd/system/covey{,-outputs,-setup,-backup}.service
 	install -D -m 644 Deploy/covey.sysusers $(DESTDIR)$(PREFIX)/lib/sysusers.d/covey.conf
 	install -D -m 644 Deploy/covey.tmpfiles $(DESTDIR)$(PREFIX)/lib/tmpfiles.d/covey.conf
 	install -D -m 644 Deploy/60-covey-gpio.rules $(DESTDIR)$(PREFIX)/lib/udev/rules.d/60-covey-gpio.rules

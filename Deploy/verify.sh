@@ -23,7 +23,8 @@ cp "$staged/usr/bin/covey" "$root/usr/bin/"
 cp /bin/kill "$root/bin/"
 
 # The command exits with 0 even if it warns of unknown keys, so any output is a fault.
-words=$(systemd-analyze verify --man=no --root="$root" covey.service covey-outputs.service covey-setup.service covey-setup.path 2>&1) || { echo "$words" >&2; exit 1; }
+words=$(systemd-analyze verify --man=no --root="$root" covey.service covey-outputs.service covey-setup.service covey-setup.path \
+    covey-backup.service covey-backup.timer 2>&1) || { echo "$words" >&2; exit 1; }
 test -z "$words" || { echo "$words" >&2; exit 1; }
 # Not in a pipe, which would hide its exit code.
 systemd-analyze security --offline=true --threshold=$threshold --root="$root" covey.service >"$root/score" ||

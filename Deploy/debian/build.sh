@@ -95,6 +95,8 @@ add Deploy/covey.service usr/lib/systemd/system/covey.service
 add Deploy/covey-outputs.service usr/lib/systemd/system/covey-outputs.service
 add Deploy/covey-setup.service usr/lib/systemd/system/covey-setup.service
 add Deploy/covey-setup.path usr/lib/systemd/system/covey-setup.path
+add Deploy/covey-backup.service usr/lib/systemd/system/covey-backup.service
+add Deploy/covey-backup.timer usr/lib/systemd/system/covey-backup.timer
 add Deploy/covey.sysusers usr/lib/sysusers.d/covey.conf
 add Deploy/covey.tmpfiles usr/lib/tmpfiles.d/covey.conf
 add Deploy/60-covey-gpio.rules usr/lib/udev/rules.d/60-covey-gpio.rules

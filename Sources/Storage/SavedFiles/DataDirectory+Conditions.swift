@@ -12,6 +12,8 @@ extension DataDirectory {
         var repairs: [String: (text: String, at: Duration)] = [:]
         /// Of the files that their owners write themselves.
         var failures: [String: String] = [:]
+        var backupFailure: String?
+        var isCheckingBackup: Bool = false
     }
 
     /// A daily look at the status finds it.
@@ -50,6 +52,18 @@ extension DataDirectory {
             guard let device, Self.device(of: path) == device else { return }
             for name in state.withLock({ $0.inventory.expected.subtracting($0.queue.files) }).sorted() {
                 checkPresence(of: name)
+            }
+        }
+    }
+
+    /// Reads in the background how the last nightly backup has ended. Call it about once a minute.
+    package func checkBackup() {
+        guard state.withLock({ !exchange(&$0.findings.isCheckingBackup, with: true) }) else { return }
+        Task(executorPreference: thread) { [self] in
+            let reason: [UInt8]? = try? File.read("\(path)/\(DataFile.backupFailure.pattern)", limit: 1024)
+            state.withLock { state in
+                state.findings.backupFailure = reason.map { String(decoding: $0, as: UTF8.self) }
+                state.findings.isCheckingBackup = false
             }
         }
     }
@@ -103,7 +117,10 @@ extension DataDirectory {
                 .saveFailing, "",
                 "changes are not saved, and a restart would lose them; free space on the card, or replace it (\($0))")
         }
-        return [forbiddenFiles ?? unsaved].compactMap(\.self)
+        let backup: Condition? = findings.backupFailure.map {
+            Condition(.backupFailed, "", "the nightly backup has failed: \($0)")
+        }
+        return [forbiddenFiles ?? unsaved, backup].compactMap(\.self)
             + current.conditions(.dataLost, limit: 8, others: { "\($0) more files are lost" }, each: \.condition)
             + repairs.conditions(.fileRepaired, others: { "\($0) more files were damaged" }) {
                 Condition(.fileRepaired, $0.key, $0.value.text)

@@ -107,6 +107,11 @@ package struct DataFile: Hashable, Sendable {
     package static let restoreMarker = DataFile("restored", .plain, "the marker of a restore, until the next start") {
         $0.worth = .replaceable
     }
+    package static let backupFailure = DataFile(
+        "backup-failure", .plain, "the reason why the last nightly backup has failed"
+    ) {
+        $0.worth = .replaceable
+    }
     static let inventory = DataFile("files.json", .whole, "the list of expected and lost files") {
         $0.worth = .replaceable
     }
@@ -155,7 +160,7 @@ package struct DataFile: Hashable, Sendable {
         },
         inventory,
         DataFile("index/*", .plain, "the index of the ring") { $0.worth = .replaceable },
-        lock, restoreMarker,
+        lock, restoreMarker, backupFailure,
         DataFile("ring.in-memory", .plain, "the marker of a ring that was created on an overlay file system") {
             $0.worth = .replaceable
         },

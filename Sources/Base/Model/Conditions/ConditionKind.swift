@@ -46,6 +46,9 @@ package struct ConditionKind: Hashable, Sendable {
         "data-lost", .degraded,
         "A file is missing or damaged, and this card has no copy. It is reported for a day, also after a restart.",
         remedy: "restore a backup with covey restore --from FILE, and plan to replace the card")
+    package static let backupFailed = ConditionKind(
+        "backup-failed", .degraded, "The last nightly backup has failed, as its disk is missing or full.",
+        remedy: "check `backup_dir`, then run sudo systemctl start covey-backup")
     package static let fileRepaired = ConditionKind(
         "file-repaired", .warning,
         "A file was missing or damaged within the last day, and was made again from its copy or from other data.",
@@ -393,7 +396,7 @@ package struct ConditionKind: Hashable, Sendable {
         remedy: "send less, or thin the series out with rules")
 
     package static let all: [ConditionKind] = [
-        diskNotWritable, dataInOverlay, diskHung, segmentRetired, saveFailing, dataLost, gatewayCrashing,
+        diskNotWritable, dataInOverlay, diskHung, segmentRetired, saveFailing, dataLost, backupFailed, gatewayCrashing,
         statisticsFailing,
         brokerUnavailable, subscriptionRefused, bridgeOffline,
         brokerSilent,

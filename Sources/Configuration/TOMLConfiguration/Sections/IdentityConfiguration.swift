@@ -12,6 +12,10 @@ package struct IdentityConfiguration: Hashable, Sendable {
     /// directory, or creates one.
     package var node: NodeID?
     package var clock: ClockTrust
+    /// Only the command of the nightly backups reads it, so an edit needs no restart.
+    @Incidental package var backupDirectory: String = Self.defaultBackupDirectory
+
+    package static let defaultBackupDirectory: String = "/var/backups/covey"
 }
 
 extension IdentityConfiguration {
@@ -30,6 +34,10 @@ extension IdentityConfiguration {
         clock = table.value(
             "clock", .choice, default: .auto,
             "When the system clock is trusted. `auto` requires synchronization or a hardware clock, and `ntp` requires synchronization."
+        )
+        backupDirectory = table.value(
+            "backup_dir", .path, default: Self.defaultBackupDirectory,
+            "The folder for the nightly backups, which must exist. On another disk than `data_dir`, they include the readings."
         )
     }
 

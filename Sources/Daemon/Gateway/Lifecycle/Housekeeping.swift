@@ -30,6 +30,7 @@ struct Housekeeping: Sendable {
         var wasTrusted = clock.timestamp.isTrusted
         // Readings of an earlier process in this boot may still have no trusted time.
         if wasTrusted { await anchor() }
+        files.checkBackup()
         var lastLook = clock.now
         let changes = Changes(clock: clock)
         while await changes.next(every: wasTrusted ? Self.interval : Self.intervalWithoutTime) {
@@ -46,6 +47,7 @@ struct Housekeeping: Sendable {
             quietSeries.save(from: await context.core.read { $0 })
             await signsOfLife.save(unlessStoredWithin: Self.pollInterval)
             files.checkPresence()
+            files.checkBackup()
             await logOverdueRejections()
         }
     }

@@ -1,13 +1,14 @@
+import APIClient
 import APIDocuments
 import ArgumentParser
 import Backup
 import Commissioning
 import Console
-import APIClient
 import Gateway
 import Glibc
 import Model
 import Posix
+import SavedFiles
 import Settings
 import TOMLConfiguration
 
@@ -21,16 +22,48 @@ struct BackupCommand: ParsableCommand {
             """)
 
     @Argument(help: "The file to write, which may be an earlier backup; - for standard output.", completion: .file())
-    var file: String
+    var file: String?
 
     @Flag(help: "Leave out the readings and their statistics.")
     var noReadings = false
 
+    @Flag(help: "Write to `backup_dir` and keep the last few, as covey-backup.timer does.")
+    var nightly: Bool = false
+
     @Option(help: "The gateway's configuration.", completion: .file(extensions: ["toml"]))
     var config = ServiceCommand.configuration
 
+    func validate() throws {
+        guard nightly == (file == nil) else { throw ValidationError("name the file to write, or use --nightly") }
+    }
+
     func run() throws {
         let (local, source) = try configurationToSave()
+        guard let file else { return try runNightly(local, source: source) }
+        try reportDamage(in: try save(local, source: source, to: file, withReadings: !noReadings))
+    }
+
+    /// Leaves the reason of a failure for the gateway, which reports it.
+    private func runNightly(_ local: GatewayConfiguration, source: String) throws {
+        let directory: String = local.gateway.dataDirectory
+        let report: String = "\(directory)/\(DataFile.backupFailure.pattern)"
+        let manifest: BackupManifest
+        do {
+            let folder = try BackupFolder(local.gateway.backupDirectory, of: local.gateway)
+            manifest = try save(
+                local, source: source, to: folder.file, withReadings: folder.takesReadings && !noReadings)
+        } catch {
+            let reason: String = (error as? Failure)?.message ?? "\(error)"
+            FolderOwner.act(in: directory) { try? File.replace(report, with: Array(reason.utf8)) }
+            throw Failure(.unhealthy, reason)
+        }
+        FolderOwner.act(in: directory) { _ = unlink(report) }
+        try reportDamage(in: manifest)
+    }
+
+    private func save(_ local: GatewayConfiguration, source: String, to file: String, withReadings: Bool) throws
+        -> BackupManifest
+    {
         let peers = (try? DaemonClient(path: local.api.socket).peers())?.map(\.address)
         let conditions = (try? DaemonClient(path: local.api.socket).status())?.conditions ?? []
         Progress.begin("checking the files")
@@ -38,7 +71,7 @@ struct BackupCommand: ParsableCommand {
         func write(to descriptor: Int32, name: String) throws -> BackupManifest {
             let writer = BackupWriter(path: source, local: local, conditions: conditions)
             let manifest = try writer.write(
-                to: descriptor, name: name, withReadings: !noReadings, peers: peers ?? [],
+                to: descriptor, name: name, withReadings: withReadings, peers: peers ?? [],
                 now: SystemClock(trust: .always).timestamp.wall)
             for (path, reason) in writer.omittedFiles { printMessage("the backup lacks \(path): \(reason)") }
             return manifest
@@ -49,7 +82,7 @@ struct BackupCommand: ParsableCommand {
             }
             let manifest = try write(to: STDOUT_FILENO, name: "standard output")
             printMessage("the backup has passwords and keys: keep it private")
-            return try reportDamage(in: manifest)
+            return manifest
         }
         let earlier = BackupContents(path: file)
         guard access(file, F_OK) != 0 || earlier != nil else {
@@ -61,15 +94,15 @@ struct BackupCommand: ParsableCommand {
             guard let new = BackupContents(descriptor: output.descriptor, name: file) else {
                 throw Failure(.unhealthy, "the new backup cannot be read back, so \(file) is not replaced")
             }
-            if new.lacksContents(of: earlier) { try keep(earlier.manifest) }
+            if nightly || new.lacksContents(of: earlier) { try keep(earlier.manifest, of: file) }
         }
         let (size, isPrivate) = try output.finish()
         Progress.end()
         try SetupReport().say(
-            "wrote \(file) (\(size), \(noReadings ? "without" : "with") readings). It has passwords and keys, "
+            "wrote \(file) (\(size), \(withReadings ? "with" : "without") readings). It has passwords and keys, "
                 + (isPrivate ? "so only its owner may read it" : "and this file system lets others read it")
                 + ". Keep it away from this board")
-        try reportDamage(in: manifest)
+        return manifest
     }
 
     /// Returns the configuration, and the path of the file that has its text.
@@ -85,10 +118,10 @@ struct BackupCommand: ParsableCommand {
     }
 
     /// Renames the backup that would be replaced.
-    private func keep(_ earlier: BackupManifest) throws {
+    private func keep(_ earlier: BackupManifest, of file: String) throws {
         let backups = KeptBackups(of: file)
         let kept: String = try backups.add(earlier)
-        printMessage("the new backup lacks data of the earlier one, which is therefore kept as \(kept)")
+        if !nightly { printMessage("the new backup lacks data of the earlier one, which is therefore kept as \(kept)") }
         guard let deleted: String = try backups.deleteSurplus(after: kept) else { return }
         printMessage("deleted \(deleted), as only \(KeptBackups.limit) earlier backups are kept")
     }
