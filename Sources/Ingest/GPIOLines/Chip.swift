@@ -43,6 +43,7 @@ struct Chip: ~Copyable {
         request.event_buffer_size = UInt32(clamping: bufferedEdges)
         let line = (outputLevel == nil ? "covey" : "covey-outputs").withCString { consumer in
             request.consumer = consumer
+            if request.debounce_us > 0, [.pullUp, .pullDown].contains(settings.bias) { charge(number, for: request) }
             return library.line_request(handle, number, &request)
         }
         guard let line else {
@@ -52,6 +53,19 @@ struct Chip: ~Copyable {
         }
         return RequestedLine(line, of: library, place: place)
     }
+
+    /// Lets the pull resistor charge the cable. The kernel's debounce would keep a level that it has sampled meanwhile
+    /// until the next edge.
+    private func charge(_ number: UInt32, for wanted: covey_gpio_settings) {
+        var request: covey_gpio_settings = wanted
+        request.debounce_us = 0
+        guard let line: OpaquePointer = library.line_request(handle, number, &request) else { return }
+        usleep(Self.chargingMicroseconds)
+        library.line_release(line)
+    }
+
+    /// 50 kΩ charge a capacitor of 100 nF at the contact within this time.
+    private static let chargingMicroseconds: UInt32 = 20_000
 }
 
 // MARK: Finding
@@ -68,14 +82,16 @@ extension Chip {
     }
 
     /// The chips of the 40-pin header on the Raspberry Pi 5, on the 4, and on earlier models. The header is usually
-    /// `gpiochip0`, but some kernels have no chip with that number.
+    /// `gpiochip0`, but some kernels give that number to another chip, or to none.
     private static let headerLabels: [String] = ["pinctrl-rp1", "pinctrl-bcm2711", "pinctrl-bcm2835"]
 
     private static func path(of text: String, _ library: covey_gpio_library) throws(GPIOError) -> String {
         let path: String = text.hasPrefix("/") ? text : "/dev/" + text
-        if access(path, F_OK) == 0 { return path }
-        let labels: [String] = path == "/dev/gpiochip0" ? headerLabels : [text]
-        let labelled = present(library).filter { labels.contains($0.label) }
+        let meansHeader: Bool = path == "/dev/gpiochip0"
+        let exists: Bool = access(path, F_OK) == 0
+        if exists, !meansHeader { return path }
+        let labelled = present(library).filter { meansHeader ? headerLabels.contains($0.label) : $0.label == text }
+        if exists, labelled.count != 1 { return path }
         if labelled.count > 1 {
             let names = labelled.map(\.name).joined(separator: ", ")
             throw GPIOError(

@@ -185,6 +185,6 @@ extension SetupPlan {
         case .number(let number): text += "line = \(number)\n"
         case .name(let name): text += "line = \(TOMLText.quoted(name))\n"
         }
-        return text
+        return text + "bias = \"pull-up\"\n"
     }
 }

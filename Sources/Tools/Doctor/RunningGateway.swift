@@ -75,14 +75,13 @@ enum RunningGateway: Sendable {
     var isStopped: Bool { if case .stopped = self { true } else { false } }
 
     private static func finding(of condition: Condition, isConsequence: Bool = false) -> Finding {
-        // Scripts rely on the exit code 0 for a degraded gateway, so the text must show the difference.
-        let isProblem = condition.severity == .failed || condition.code == ConditionKind.clientsRefused.code
+        let isProblem = condition.severity > .warning || condition.code == ConditionKind.clientsRefused.code
         if isConsequence {
             return Finding("gateway", isProblem ? .problem : .warning, "as a result: " + condition.text)
         }
         return Finding(
             "gateway", isProblem ? .problem : .warning,
-            (condition.severity == .degraded ? "degraded: " : "") + condition.text,
+            condition.text,
             remedy: condition.remedy.isEmpty ? nil : condition.remedy)
     }
 

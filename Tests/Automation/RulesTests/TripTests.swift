@@ -138,6 +138,12 @@ import Testing
         }
     }
 
+    @Test mutating func `the energy limit of another relay of the device stops nothing`() {
+        rules.step(.relay("heater", .tripped(TripKind.energyLimitCause)))
+        rules.run(60, ["air": 10])
+        #expect(rules.levels["heater"] == true && rules.conditions.isEmpty)
+    }
+
     @Test mutating func `an error that the device repeats is no new trip`() {
         for _ in 1...3 { trip(thenWait: 1) }
         rules.run(5, at: 30)

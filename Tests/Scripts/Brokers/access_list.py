@@ -83,5 +83,5 @@ for sections, warning in [
     (device("echo", "board1/readings") + uploads, "readings would loop"),
 ]:
     board.configure(OWN_BROKER + sections)
-    assert warning in " ".join(board.run(f"{program} check /etc/covey/covey.toml 2>&1").split()), warning
+    assert warning in " ".join(board.run(f"{program} check /etc/covey/covey.toml 2>&1 || true").split()), warning
 print("passed")

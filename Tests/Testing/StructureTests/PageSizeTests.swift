@@ -40,7 +40,7 @@ import Testing
         "Reference/History": 2800,
         "Reference/Inputs": 5500,
         "Reference/Metrics": 1500,
-        "Reference/Relays": 3300,
+        "Reference/Relays": 3350,
         "Reference/Uploads": 4400,
         "Start/Concepts": 1400,
         "Start/Devices": 800,

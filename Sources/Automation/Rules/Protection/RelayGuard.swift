@@ -33,7 +33,7 @@ struct RelayGuard: Sendable {
         defaultTimer.receive(news, now: step.now)
         switch news {
         case .state(let isOn):
-            if isOn { trips.reportOn(known, &step) }
+            if isOn { trips.reportOn(known, &step) } else { trips.reportOff(known.relay, &step) }
             deadManTimer.receiveState(isOn: isOn, known, now: step.now)
         case .tripped(let cause): trips.reportTrip(cause, known, &step)
         case .tripEnded(let kind): trips.reportEnd(of: kind, known, &step)

@@ -10,7 +10,7 @@ import Model
 /// | has run for 2 min since the pause | the fault ends |
 /// | reports a voltage error while it is on, or has just been | a fault and a pause, which end with that error |
 /// | reports it again within 2 min of its start | the pause lasts 5 s beyond the error, and twice as long each further time |
-/// | reports its daily energy limit | a fault and a stop, until the device's next day or a person's reset |
+/// | reports its daily energy limit, and off | a fault and a stop, until the device's next day or a person's reset |
 /// | is on after a time without contact | that stop ends, as the device's next day may have begun unheard |
 ///
 /// Each gateway that hears a trip records it, as the duty may be moving.
@@ -34,6 +34,8 @@ struct TripMachine: Sendable {
     private var voltageTrips: Int = 0
     /// When a voltage trip ends whose error is over.
     private var voltageTripEndsAt: Duration?
+    /// When its device has reported an energy limit. That may be the limit of another of its relays.
+    private var energyLimitAt: Duration?
     /// The time that the relay has run since the end of the last pause.
     private var runTime = Duration.zero
     /// The last step in which the relay was on, if that was the step before this one.
@@ -49,6 +51,13 @@ struct TripMachine: Sendable {
         }
         Self.endTrip(.voltage, of: known.relay, &step)
         if known.level == nil { Self.endTrip(.energyLimit, of: known.relay, &step) }
+    }
+
+    /// Handles the relay's report that it is off.
+    mutating func reportOff(_ relay: Relay, _ step: inout Step) {
+        guard let time: Duration = energyLimitAt.take(), step.now - time <= Self.reportTime else { return }
+        // A Tasmota reports its limit once a day, so that is never a repetition.
+        if !Self.awaitsReset(relay, step) { Self.recordUncounted(TripKind.energyLimitCause, of: relay, &step) }
     }
 
     /// Handles the device's report of a trip, for a cause such as `overpower`.
@@ -72,9 +81,10 @@ struct TripMachine: Sendable {
         switch kind {
         case .overload where isNews: Self.recordOverload(cause, of: relay, &step)
         case .voltage where isNews: Self.recordUncounted(cause, of: relay, &step)
-        // A Tasmota reports this once a day, so it is never a repetition.
-        case .energyLimit where !Self.awaitsReset(relay, step): Self.recordUncounted(cause, of: relay, &step)
-        case .overload, .voltage, .energyLimit: break
+        case .energyLimit:
+            energyLimitAt = step.now
+            if hasRun, known.level == false { reportOff(relay, &step) }
+        case .overload, .voltage: break
         }
     }
 

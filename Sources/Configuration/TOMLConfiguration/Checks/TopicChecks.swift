@@ -33,7 +33,7 @@ struct TopicChecks {
                 findings.addError(at: upload.position, message, suggestion: suggestion)
             } else {
                 // Earlier versions accept a loop through the name of the site.
-                findings.note(at: upload.position, message, suggestion: suggestion)
+                findings.toleratedFault(at: upload.position, message, suggestion: suggestion)
             }
         }
         guard !hasLoop, use.broker == configuration.ownBroker?.name,

@@ -65,7 +65,8 @@ extension ModbusRegister {
     private mutating func readLayout(_ table: TableReader, usual: ModbusRegister) {
         layout = table.value(
             "type", ValueType<Layout>.choice.correcting(Self.otherTypeNames), default: usual.layout,
-            "The data type: unsigned (`u`), signed (`i`) or floating point (`f`), with its number of bits.")
+            "The data type: unsigned (`u`), signed (`i`) or floating point (`f`), with its number of bits. A register in °C or °F is `i16` by default."
+        )
         order = table.value(
             "order", .choice, default: usual.order,
             "The byte order, where `a` is the most significant byte. `cdab` puts the low word first.")
@@ -99,12 +100,8 @@ extension ModbusRegister {
                 "role", .choice, unset: "inferred from the name", "The web UI shows `main` values first.")
             return ()
         }
-        if ["°C", "°F"].contains(unit), layout == .u16, !table.has("type"), self.bits == nil, !table.has("missing") {
-            table.note(
-                "unit",
-                "is a temperature unit, but without `type` the register is unsigned, so values below zero cannot be read",
-                suggestion: #"write type = "i16", or type = "u16" if the device's manual says so"#)
-        }
+        // Unsigned, it could not show frost.
+        if ["°C", "°F"].contains(unit), layout == .u16, !table.has("type"), self.bits == nil { layout = .i16 }
         missing = table.when(layout != .string, "with numbers and bits") {
             table.optional(
                 "missing", markers, unset: "the lowest of a signed type, the highest of u32 and u64, and NaN",

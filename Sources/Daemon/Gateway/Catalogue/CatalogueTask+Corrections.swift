@@ -75,6 +75,15 @@ extension CatalogueTask {
     }
 
     private func store(_ correction: Correction, by author: String?) async throws(APIError) {
+        let valid: [Correction] = context.catalogue.corrections.filter { !$0.isUndone && $0.id != correction.id }
+        let size: Int = (valid + [correction]).reduce(0) {
+            $0 + $1.bucketKey.utf8.count + $1.json.utf8.count + StateLimits.entryOverhead
+        }
+        // The rest of the bucket is for retirements.
+        guard correction.isUndone || size <= StateLimits.bucketBytes * 3 / 4 else {
+            throw APIError(
+                .conflict, "there is no space for more corrections", hint: "undo some that are no longer needed")
+        }
         try await setEntry(correction.bucketKey, to: correction.json)
         let change: String = (correction.isUndone ? "undone" : "made") + (author.map { " by \($0)" } ?? "")
         context.logger.notice(
