@@ -295,7 +295,7 @@ board: board-kernel lab-python $(if $(PACKAGE),,deb)
 	@package=$$(realpath $(or $(PACKAGE),$(BUILD)/covey_*_amd64.deb)) && \
 	    $(BOARDS) COVEY_BOARD_CUTS=$(CUTS) Tests/Board/run.sh "$$package" $(BUILD)/board-logs \
 	        first-reading three-commands own-broker power-cut outputs sandbox drivers adapters clock-1970 full-disk cluster site relays survivor \
-	        unattended broker-repair later-years crashes-and-backup && \
+	        left-alone unattended broker-repair later-years crashes-and-backup && \
 	    if [ -n "$(EARLIER)" ]; then \
 	        $(BOARDS) COVEY_BOARD_SUITE=bookworm COVEY_BOARD_LATER="$$package" Tests/Board/run.sh "$(EARLIER)" $(BUILD)/board-logs upgrade && \
 	        $(BOARDS) COVEY_BOARD_LATER="$$package" Tests/Board/run.sh "$(EARLIER)" $(BUILD)/board-logs site-upgrade; fi

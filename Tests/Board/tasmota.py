@@ -12,10 +12,17 @@ import time
 import paho.mqtt.client as mqtt
 
 power = {"heater": "OFF", "lamp": "OFF"}
+timer_ends: dict[str, float] = {}
 
 
 def log(text: str) -> None:
     print(f"{time.time():.1f} {text}", flush=True)
+
+
+def switch(name: str, wanted: str) -> None:
+    if wanted in ("ON", "OFF") and wanted != power[name]:
+        power[name] = wanted
+        log(f"{name} {wanted}")
 
 
 def announce(client: mqtt.Client, name: str, *_: object) -> None:
@@ -26,10 +33,13 @@ def announce(client: mqtt.Client, name: str, *_: object) -> None:
 def obey(client: mqtt.Client, name: str, message: mqtt.MQTTMessage) -> None:
     wanted = message.payload.decode().upper()
     if message.topic.endswith("/POWER"):
-        if wanted in ("ON", "OFF") and wanted != power[name]:
-            power[name] = wanted
-            log(f"{name} {wanted}")
+        switch(name, wanted)
         client.publish(f"stat/{name}/POWER", power[name])
+    elif message.topic.endswith("/TimedPower1"):
+        timer_ends.pop(name, None)
+        if wanted:
+            timer_ends[name] = time.monotonic() + int(wanted) / 1000
+            switch(name, "ON")
     client.publish(f"stat/{name}/RESULT", json.dumps({"POWER": power.get(name)}))
 
 
@@ -53,6 +63,9 @@ for number in itertools.count(1):
         for old in clients:
             old.disconnect()
         clients = [connect("heater", login), connect("greenhouse", login), connect("lamp", login)]
+    for name, end in list(timer_ends.items()):
+        if end <= time.monotonic() and timer_ends.pop(name, None):
+            switch(name, "OFF")
     temperature = float(pathlib.Path("/dev/shm/temperature").read_text())
     values = {"AM2301": {"Temperature": temperature}, "Counter": {"C1": number}, "TempUnit": "C"}
     clients[1].publish("tele/greenhouse/SENSOR", json.dumps(values))
