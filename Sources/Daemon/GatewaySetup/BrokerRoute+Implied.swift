@@ -16,7 +16,10 @@ extension [BrokerRoute] {
             else { return }
             implied.isImplied = true
             filters[id, default: []].append(implied.filter.subscription)
-            all.append(BrokerRoute(topic: implied, device: route.device, kind: route.kind, decoding: route.decoding))
+            all.append(
+                BrokerRoute(
+                    topic: implied, device: route.device, kind: route.kind, decoding: route.decoding,
+                    descriptions: route.descriptions))
         }
         var bridges: Set<String> = []
         for route in self {

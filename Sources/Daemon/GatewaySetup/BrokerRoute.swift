@@ -18,7 +18,7 @@ package final class BrokerRoute: Sendable, Equatable {
     /// The announcement that the decoder was made from, if any.
     private let announced: DeviceCatalog.Feed?
     let decoding: DecoderSettings
-    private let descriptions: TopicDescriptions?
+    let descriptions: TopicDescriptions?
     fileprivate let source: EntryReader.Source
     /// `true` if a `describe` entry has the same announcements, which makes the route count as the file's last.
     fileprivate let comesLast: Bool

@@ -6,13 +6,15 @@ from gateways import Broker, Gateway, folder, until
 from products import ESPHome, Shelly, Tasmota
 
 broker = Broker()
+sleeper = {"t": "sleeper", "ft": "%prefix%/%topic%/", "tp": ["cmnd", "stat", "tele"], "mac": "AABBCC001122", "dslp": 1}
+broker.client.publish("tasmota/discovery/AABBCC001122/config", json.dumps(sleeper), qos=1, retain=True).wait_for_publish()
 broker.client.subscribe([("+/rpc", 1)])
 probe = folder / "28-0000071cbc72" / "temperature"
 probe.parent.mkdir()
 probe.write_text("12000\n")
 entries = "".join(
-    f'[[device]]\nid = "x-{{device}}"\ndriver = "mqtt"\ndecoder = "{decoder}"\n' for decoder in ["zigbee2mqtt", "esphome", "tasmota", "shelly"]
-)
+    f'[[device]]\nid = "x-{{device}}"\ndriver = "mqtt"\ndecoder = "{decoder}"\n' for decoder in ["zigbee2mqtt", "esphome", "shelly", "tasmota"]
+) + "describe = true\n"
 north = Gateway("north", broker.toml + entries + f"""
     [[device]]
     id = "wire"
@@ -70,6 +72,7 @@ def die(product):
 broker.wait_for_subscriber("+/status", "+/online", "tele/+/LWT", "zigbee2mqtt/+/#")
 shelly, node, plug = Shelly(broker.port, "shelly"), ESPHome(broker.port, "node"), Tasmota(broker.port, "plug")
 publish("homeassistant/status", "online")
+publish("tele/sleeper/SENSOR", {"AM2301": {"Temperature": 15}})
 publish("zigbee2mqtt/cellar", {"water_leak": True, "linkquality": 80})
 publish("zigbee2mqtt/door", {"contact": True, "linkquality": 90})
 until("all have a value", lambda: all(map(latest, ["x-node/air", "x-plug/ENERGY.Power", "x-door/contact", "wire/temperature"])))
@@ -77,9 +80,11 @@ until("the heater runs", lambda: switchings() == ["ON"])
 
 # A will needs no topic in the file, and is neither a reading nor a device.
 publish("node/status", "online")  # A will soon after its first birth may be a sleep.
+publish("tele/sleeper/LWT", "Offline")
 die(node)
 die(plug)
 until("both alarms are blind", lambda: blind_alarms() == ["node", "plug"])
+assert latest("x-sleeper/AM2301.Temperature")["state"] == "current" and latest("x-node/air")["state"] == "offline"
 assert not [each for each in north.get("/v1/latest") if each["metric"] in ["LWT", "status", "online"]]
 assert "x-homeassistant" not in json.dumps(north.get("/v1/status"))
 

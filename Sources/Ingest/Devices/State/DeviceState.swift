@@ -151,7 +151,11 @@ package struct DeviceState: Sendable {
             let isSetAside = crashGuard?.isSetAside(input.message) ?? false
             var decoded =
                 isSetAside ? Decoded(rejections: [.setAside(input.message)]) : input.decoder.decode(input.message)
-            if input.isImplied, !decoded.isAnswer { decoded = Decoded() }
+            if input.isImplied, !decoded.isAnswer {
+                let isOfSleeper: Bool = decoded.isOfSleeper
+                decoded = Decoded()
+                decoded.isOfSleeper = isOfSleeper
+            }
             for notice in probes.apply(to: &decoded, of: input, device: id, memory: probeMemory) {
                 outcome.notices.append(notice)
                 if case .probeReplaced = notice { replacedProbe = (notice, now) }

@@ -237,7 +237,7 @@ struct SourceWatch: Sendable {
     }
 
     private func isKnownSleeper(_ decoded: Decoded, _ series: SeriesTable) -> Bool {
-        sleeps || decoded.isOfSleeper || hasAnnouncedSleep || Self.batteryMetrics.contains(where: series.contains)
+        sleeps || decoded.isOfSleeper || Self.batteryMetrics.contains(where: series.contains)
     }
 
     private mutating func receiveBirth(at time: Microseconds) {
