@@ -36,10 +36,12 @@ extension MQTTOutput {
     /// The timer that runs while a rule keeps the relay on; `nil` if it gets none. The owner's own verb `on` may do
     /// more than the timer's message would.
     package var defaultTimer: Duration? {
-        let isPossible: Bool = dialect == .shelly || tasmotaRelay ?? 0 >= 1
-        let isDeclined: Bool = declinesTimer || safeLevel || deadManTimer != nil || customVerbs["on"] != nil
-        return isPossible && !isDeclined ? Self.defaultLength : nil
+        let isPossible: Bool = hasTimedPower || dialect == .shelly && deadManTimer == nil && customVerbs["on"] == nil
+        return isPossible && !declinesTimer && !safeLevel ? Self.defaultLength : nil
     }
+
+    /// `true` for a Tasmota whose timer Covey starts or cancels.
+    package var hasTimedPower: Bool { tasmotaRelay ?? 0 >= 1 && deadManTimer == nil && customVerbs["on"] == nil }
 
     /// The questions that ``hasOwnTimer(by:)`` and ``supportsTimer(by:)`` need.
     package var timerProbes: [Request] {

@@ -33,6 +33,7 @@ extension GatewayConfiguration {
             if !monitoring.controls.contains(where: { $0.safeLevel == true && $0.devices.contains(device.id) }) {
                 relay.defaultTimer = device.mqtt?.commands?.defaultTimer
             }
+            relay.mayKeepOldTimer = relay.defaultTimer == nil && device.mqtt?.commands?.hasTimedPower == true
             // An interlock holds in both directions, whichever of the two names it.
             relay.protections.interlock = elements.filter { other in
                 (device.protections.interlock.contains(other.id) || other.protections.interlock.contains(device.id))

@@ -60,6 +60,24 @@ import Testing
         #expect(orders(&rules) { $0.run(10, at: 10) } == ["cancel(isOn: false)"])
     }
 
+    @Test func `a link that stays ready causes no further probes`() {
+        var rules = timed(LoneRules(alarms: [frost()]))
+        for _ in 1...10 {
+            rules.step(.relay("heater", .notReadyReason(nil)))
+            rules.run(1, at: 0)
+        }
+        #expect(rules.timerOrders.count { $0.hasSuffix("probe") } == 1)
+    }
+
+    @Test func `a declined timer is cancelled once for each connection`() {
+        var rules = LoneRules(controls: [LoneRules.thermostat])
+        rules.answersQuestions = true
+        rules.reload { $0.relays[0].mayKeepOldTimer = true }
+        #expect(orders(&rules) { $0.run(60, at: 10) } == ["cancel(isOn: true)"])
+        rules.step(.relay("heater", .presenceChanged))
+        #expect(rules.timerOrders.count + orders(&rules) { $0.run(60, at: 10) }.count == 2)
+    }
+
     @Test func `a relay that a person starts has none`() {
         var rules = timed(LoneRules(alarms: [frost()]))
         rules.answer("heater", isOn: true)

@@ -56,8 +56,8 @@ struct DefaultTimer: Sendable {
         case .timer(.supported(let isSupported)): self.isSupported = isSupported
         case .timer(.own(let isSet)): hasOwnTimer = isSet
         case .state(let isOn): reportedOnAt = isOn ? now : nil
-        case .presenceChanged, .notReadyReason: needsProbe = true
-        case .refused, .postponed, .commanded, .tripped, .tripEnded: break
+        case .presenceChanged, .notReadyReason(.some): needsProbe = true
+        case .notReadyReason(nil), .refused, .postponed, .commanded, .tripped, .tripEnded: break
         }
     }
 
@@ -81,6 +81,11 @@ struct DefaultTimer: Sendable {
         if needsProbe, known.relay.defaultTimer != nil, !wishes.isEmpty {
             needsProbe = false
             return .send(.probe)
+        }
+        // A timer may be left from before the owner declined it.
+        if needsProbe, known.relay.mayKeepOldTimer, decision?.isOn == true {
+            needsProbe = false
+            return .send(.cancel(isOn: true))
         }
         guard mayRun, !isWanted, known.unanswered == nil, let isOn: Bool = known.level else { return nil }
         if isOn, isStopping { return nil }

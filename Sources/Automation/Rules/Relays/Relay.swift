@@ -19,6 +19,8 @@ package struct Relay: Hashable, Sendable {
     package var canBeAsked: Bool = false
     /// The length of its ``DefaultTimer``; `nil` if it gets none.
     package var defaultTimer: Duration?
+    /// `true` if it gets no ``defaultTimer``, but would keep an earlier one through any `on`.
+    package var mayKeepOldTimer: Bool = false
     /// The duty that the gateways offer which know its protections; `nil` if it has none, or is not shared.
     package var protectionDuty: DutyID?
     /// Identifies the hardware, whatever its name; `nil` if only the name does.
