@@ -107,7 +107,7 @@ extension GatewayConfiguration {
     /// A broker gets what it was added for. One of a supplier must neither learn other values, nor switch relays.
     private func isOnlyOutlet(_ broker: BrokerConfiguration) -> Bool {
         let ownHosts: [String?] = [site?.address?.host, cluster?.advertise?.host, cluster?.listen.host]
-        let isOfSite: Bool = broker.address.isLoopback || ownHosts.contains(broker.address.host)
+        let isOfSite: Bool = broker.isOnThisBoard || ownHosts.contains(broker.address.host)
         guard broker.isPublishImplied, broker.control != true, !isOfSite, sources(at: broker.name).isEmpty else {
             return false
         }

@@ -1,6 +1,7 @@
 import ConnectorKit
 package import MQTTLink
 package import Model
+import Posix
 package import Settings
 
 /// One `[[broker]]`.
@@ -40,6 +41,14 @@ package struct BrokerConfiguration: Hashable, Sendable {
     package var siteAddress: String?
     /// The site's name, if other sites may use this broker too.
     package var siteName: String?
+
+    /// `true` if its host is a name or a present address of this machine.
+    package var isOnThisBoard: Bool {
+        let host: String = address.host.lowercased()
+        let name: String = Paths.hostName.lowercased()
+        return address.isLoopback || [name, name + ".local"].contains(host)
+            || FoundInterface.all.contains { $0.host == host }
+    }
 
     /// What precedes Covey's own topics here: `farm/`, or nothing.
     package var topicRoot: String { siteName.map { $0.asTopicLevel + "/" } ?? "" }

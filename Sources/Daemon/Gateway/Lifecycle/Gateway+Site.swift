@@ -21,18 +21,19 @@ extension Gateway {
 
     func runSite() async throws {
         let topics = RetainedTopics(context: context, site: site, links: brokers.links)
+        let withheld = WithheldTopics(context: context, store: store)
         try await withThrowingTaskGroup(of: Void.self) { [site, brokers] group in
             group.addTask { try await site.run { await brokers.links.siteHandling } }
             group.addTask { try await self.follow(site.files.arrivals, self.applySiteFile) }
             group.addTask { try await self.follow(site.memberChanges, self.readBrokersOfPeers) }
             group.addTask { try await self.follow(site.address.moves, self.reconnectToAddress) }
-            group.addTask { try await self.follow(self.housekeeping.zone.changes, self.applyTimeZone) }
+            group.addTask {
+                try await self.follow(self.housekeeping.zone.changes) { await self.readAgain(for: "time zone") }
+            }
             group.addTask { await topics.publishDueValues() }
             group.addTask { try await topics.clearBrokerOfStandby() }
-            group.addTask {
-                await WithheldTopics(context: self.context, store: self.store).run(
-                    site.surroundings.configurationChanges())
-            }
+            group.addTask { await withheld.run(site.surroundings.configurationChanges()) }
+            group.addTask { try await self.follow(withheld.ownBrokers) { await self.readAgain(for: "address") } }
             try await group.next()
             group.cancelAll()
         }
@@ -62,13 +63,13 @@ extension Gateway {
         files.adopt(resolution, local: local)
     }
 
-    /// Schedules, notifiers and decoders have the zone that the board had when their configuration was read.
-    private func applyTimeZone() async {
+    /// The configuration has the time zone and the addresses that the board had when it was read.
+    private func readAgain(for change: String) async {
         guard let local = site.files.local.readAgain(), case .success(let resolution) = await site.files.resolve(local)
-        else { return context.live.postpone("the board's time zone") }
-        await adoptKeepingFaults(resolution.configuration, as: "time zone")
+        else { return context.live.postpone("the board's \(change)") }
+        await adoptKeepingFaults(resolution.configuration, as: change)
         site.files.adopt(resolution, local: local)
-        context.logger.notice("the board's new time zone is in use")
+        context.logger.notice("the board's new \(change) is in use")
     }
 
     private func readBrokersOfPeers() async {

@@ -17,6 +17,8 @@ struct WithheldTopics: Sendable {
 
     let context: GatewayContext
     let store: SavedStore
+    /// Gets a message if such a broker turns out to be on this board, whose address has come after the start.
+    let ownBrokers: Mailbox<Void> = Mailbox(capacity: 1, overflow: .dropNewest)
 
     func run(_ changes: Changes) async {
         var failures: Int = 0
@@ -34,7 +36,9 @@ struct WithheldTopics: Sendable {
         store.apply(cleared.subtracting(brokers.map(Self.key)).map { .delete(.identity, key: $0) })
         var isDone: Bool = true
         for broker in brokers where !cleared.contains(Self.key(of: broker)) {
-            if await clear(broker) {
+            if broker.isOnThisBoard {
+                ownBrokers.offer(())
+            } else if await clear(broker) {
                 store.apply([.put(.identity, key: Self.key(of: broker), value: [1])])
             } else {
                 isDone = false
