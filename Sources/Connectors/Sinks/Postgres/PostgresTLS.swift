@@ -24,7 +24,13 @@ struct PostgresTLS {
         let hosts: [String] = (value("hostaddr") ?? value("host") ?? server ?? "").split(separator: ",").compactMap {
             Address.split(String($0))?.host
         }
-        isImplied = value("sslmode") == nil && caFile == nil && !hosts.allSatisfy(isPrivateHost)
+        let isOpen: Bool = value("sslmode") == nil && caFile == nil
+        let local: [(address: String, isOnlyKind: Bool)] = isOpen ? hosts.compactMap(privateAddress) : []
+        isImplied = isOpen && local.count < hosts.count
+        // Without TLS, libpq must not try the global address of such a host.
+        if !isImplied, !local.allSatisfy(\.isOnlyKind) {
+            settings.append(("hostaddr", local.map(\.address).joined(separator: ",")))
+        }
         if isImplied || caFile != nil { settings.append(("sslmode", "verify-full")) }
         // With authorities, `require` would verify too.
         if let file: String = caFile ?? (isImplied || value("sslmode") == "verify-full" ? Self.systemAuthorities : nil)
