@@ -139,9 +139,20 @@ import Testing
     }
 
     @Test mutating func `the energy limit of another relay of the device stops nothing`() {
+        rules.answersQuestions = true
         rules.step(.relay("heater", .tripped(TripKind.energyLimitCause)))
         rules.run(60, ["air": 10])
         #expect(rules.levels["heater"] == true && rules.conditions.isEmpty)
+        rules.run(60, ["air": 30])
+        #expect(rules.levels["heater"] == false && rules.conditions.isEmpty)
+    }
+
+    @Test mutating func `an energy limit holds although the report of off comes late`() {
+        rules.step(.relay("heater", .tripped(TripKind.energyLimitCause)))
+        rules.run(60, ["air": 10])
+        rules.answer("heater", isOn: false)
+        rules.run(60, ["air": 10])
+        #expect(rules.levels["heater"] == false && rules.conditions.contains("relay-tripped"))
     }
 
     @Test mutating func `an error that the device repeats is no new trip`() {

@@ -34,8 +34,8 @@ struct TripMachine: Sendable {
     private var voltageTrips: Int = 0
     /// When a voltage trip ends whose error is over.
     private var voltageTripEndsAt: Duration?
-    /// When its device has reported an energy limit. That may be the limit of another of its relays.
-    private var energyLimitAt: Duration?
+    /// Its device has reported an energy limit. The relay's next state says whether that of another relay was meant.
+    private var mayHaveReachedLimit: Bool = false
     /// The time that the relay has run since the end of the last pause.
     private var runTime = Duration.zero
     /// The last step in which the relay was on, if that was the step before this one.
@@ -49,13 +49,15 @@ struct TripMachine: Sendable {
         case .none, .stopped: startedAt = step.now
         case .mayBeOn: break
         }
+        mayHaveReachedLimit = false
         Self.endTrip(.voltage, of: known.relay, &step)
         if known.level == nil { Self.endTrip(.energyLimit, of: known.relay, &step) }
     }
 
     /// Handles the relay's report that it is off.
     mutating func reportOff(_ relay: Relay, _ step: inout Step) {
-        guard let time: Duration = energyLimitAt.take(), step.now - time <= Self.reportTime else { return }
+        guard mayHaveReachedLimit else { return }
+        mayHaveReachedLimit = false
         // A Tasmota reports its limit once a day, so that is never a repetition.
         if !Self.awaitsReset(relay, step) { Self.recordUncounted(TripKind.energyLimitCause, of: relay, &step) }
     }
@@ -81,10 +83,11 @@ struct TripMachine: Sendable {
         switch kind {
         case .overload where isNews: Self.recordOverload(cause, of: relay, &step)
         case .voltage where isNews: Self.recordUncounted(cause, of: relay, &step)
-        case .energyLimit:
-            energyLimitAt = step.now
-            if hasRun, known.level == false { reportOff(relay, &step) }
-        case .overload, .voltage: break
+        case .energyLimit where hasRun:
+            mayHaveReachedLimit = true
+            // The report of off that follows may get lost.
+            if known.level == false { reportOff(relay, &step) } else { step.directives.append(.askRelay(relay.device)) }
+        case .overload, .voltage, .energyLimit: break
         }
     }
 
@@ -106,6 +109,7 @@ struct TripMachine: Sendable {
 
     /// Handles the device's report that it has no cause for a trip of this kind any more.
     mutating func reportEnd(of kind: TripKind, _ known: RelayKnowledge, _ step: inout Step) {
+        if kind == .energyLimit { mayHaveReachedLimit = false }
         guard kind == .voltage, voltageTrips > 1 else { return Self.endTrip(kind, of: known.relay, &step) }
         let pause: Duration = Self.firstRestartPause.doubled(voltageTrips - 2, upTo: Self.longestVoltagePause)
         if case .none = known.run { voltageTripEndsAt = voltageTripEndsAt ?? step.now + pause }
