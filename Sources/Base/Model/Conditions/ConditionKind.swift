@@ -452,7 +452,7 @@ extension ConditionKind {
                 readingsRefused, readingsEvicted, readingsDamaged, readingsDropped, diskNotWritable, diskHung,
                 dataInOverlay, segmentRetired, saveFailing, dataLost, ringDamaged, partQuarantined, siteFileRefused,
                 siteAddressUnguarded, clocksDisagree, protectionMissing, gatewayCrashing, siteSetupNeeded,
-                uploadBudgetLow, configurationRefused, notificationsLost, deviceLimit, alarmLimit,
+                uploadBudgetLow, configurationRefused, notificationsLost, deviceLimit, alarmLimit, backupFailed,
             ],
             .relay: [
                 relayNotFollowing, relayConflict, controlUnable, controlOverrun, relayUnproven, requirementUnknown,
