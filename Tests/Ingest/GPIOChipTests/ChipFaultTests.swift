@@ -123,7 +123,7 @@ extension ChipTests {
     }
 
     /// Some kernels give the header of a Pi 5 a number after those of its internal chips.
-    @Test func theHeaderIsFoundByItsLabelIfTheFirstChipIsMissing() async throws {
+    @Test func theHeaderIsFoundByItsLabel() async throws {
         let first = try SimulatedChip()
         _ = try SimulatedChip(label: "gpio-brcmstb@107d508500")
         let header = try SimulatedChip(label: "pinctrl-rp1")
@@ -132,7 +132,7 @@ extension ChipTests {
         // The kernel may not have freed that number after an earlier test.
         if first.device != "gpiochip0" { #expect(symlink(first.device, "/dev/gpiochip0") == 0) }
         let before = RunningDriver(settings)
-        #expect(try await before.next().value == .flag(false))
+        #expect(try await before.next().value == .flag(true))
         _ = try await before.stop()
         #expect(unlink("/dev/gpiochip0") == 0)
         #expect(try await RunningDriver(settings).next().value == .flag(true))

@@ -92,10 +92,10 @@ extension PayloadRow {
     ]
 
     /// What every form on top of JSON answers alike.
-    static let documents = [Form.json, .path, .tasmota, .zigbee2mqtt].flatMap { form in
-        [
-            PayloadRow(
-                form, "empty", "", "empty", says: "empty payload"),
+    static let documents = [Form.json, .path, .tasmota, .zigbee2mqtt].flatMap { form -> [PayloadRow] in
+        // With an empty payload, zigbee2mqtt withdraws a device.
+        let empty = form == .zigbee2mqtt ? [] : [PayloadRow(form, "empty", "", "empty", says: "empty payload")]
+        return empty + [
             PayloadRow(
                 form, "`NaN` in a document", #"{"t":NaN}"#, "not-a-number", says: #"$.t: "NaN" is not a value"#),
             PayloadRow(

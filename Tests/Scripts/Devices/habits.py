@@ -4,10 +4,11 @@ import datetime
 import json
 
 import sources
-from devices import covey, device, expect, latest, readings
-from gateways import Broker, Gateway, folder, until
+from devices import device, expect, latest, readings
+from gateways import Broker, Gateway, until
 
 OFTEN = 'interval = "100 ms"'
+FROST = 'registers.air = { address = 0, scale = 0.1, unit = "°C"'
 broker, soil = Broker(), []
 
 
@@ -50,7 +51,8 @@ gateway = Gateway("north", broker.toml + "".join([
     polled("beside", {"AC": {"v": 310, "u": "W"}, "PAC": {"Unit": "W", "Values": {"1": 5}}, "in": [{"temp": "21.5", "unit": "C", "n": 2}]}),
     device("meter", "lines", f'host = "{sources.lines(meter)}"', 'decoder = "dsmr"', 'time_zone = "Europe/Stockholm"'),
     device("inverter", "modbus", f'host = "{sources.registers(inverter)}"', OFTEN, 'template = "sunspec"', "base_address = 4096"),
-    device("frost", "modbus", f'host = "{sources.registers({0: 0xFFCE})}"', OFTEN, 'registers.air = { address = 0, scale = 0.1, unit = "°C" }'),
+    device("frost", "modbus", f'host = "{sources.registers({0: 0xFFCE})}"', OFTEN, FROST + ', type = "u16" }'),
+    device("cold", "modbus", f'host = "{sources.registers({0: 0xFFCE})}"', OFTEN, FROST + ' }'),
     device("bridge", "mqtt", 'topic = "tele/bridge/SENSOR"', 'decoder = "tasmota"'),
     device("blind", "mqtt", 'topic = "shellies/office/#"', 'decoder = "shelly"'),
     device("node", "mqtt", 'topic = "spBv1.0/g/#"', 'decoder = "sparkplug"'),
@@ -84,7 +86,7 @@ until("the power has ended", lambda: any(found["metric"] == "power" and found.ge
 
 until("the frost is refused", lambda: any('6548.6 °C is not a possible temperature' in text for text in conditions("device-unreadable")))
 assert not values("frost")
-assert 'write type = "i16"' in covey("check", folder / "north.toml")[1]
+expect(gateway, {"cold/air": (-5, "°C")})
 
 publish("shellies/office/blind/left/roller/0", "open", "stop", "close")
 until("the roller has stopped", lambda: len(values("blind")) == 3)

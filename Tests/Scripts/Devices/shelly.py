@@ -6,7 +6,7 @@ from products import Shelly
 NAMES = [f"shellyplus1pm-a8032ab1234{digit}" for digit in range(4)]
 # The guide gives these changes in words.
 relay = example("Relays", '"heater"', '"tasmota"').replace('"tasmota"', '"shelly"')
-relay = relay.replace("tele/heater/SENSOR", f"{NAMES[3]}/events/rpc").replace("tele/heater/LWT", f"{NAMES[3]}/online")
+relay = relay.replace("tele/heater/SENSOR", f"{NAMES[3]}/events/rpc")
 site = Greenhouse(Shelly, NAMES, relay, heater=NAMES[3], max_age="15 s")
 site.run_until_failure()
 

@@ -29,8 +29,8 @@ SHORT = """
 LARGE = ["ring", "statistics.db"]
 # Their damage needs no warning. The board makes them again, or never reads them.
 UNCHECKED = ["lock", "index/*", "set-aside/*"]
-# Only an overlay, a repair, a restore, a move to another site or a data_dir elsewhere makes these, so the template has none.
-ABSENT = ["data-dir-*", "ring.in-memory", "ring.set-aside-*", "site.left-*", "before-restore-*", "restored"]
+# Only an overlay, a repair, a restore, a failed backup, a move to another site or a data_dir elsewhere makes these.
+ABSENT = ["data-dir-*", "ring.in-memory", "ring.set-aside-*", "site.left-*", "before-restore-*", "restored", "backup-failure"]
 OF_THE_SITE = [
     "site file", "versions", "passwords", "rules", "adjustments", "alarms", "silences", "relays", "budget", "total", *board_view.BUCKETS,
     "notification", "announcement", "bell", "windows",

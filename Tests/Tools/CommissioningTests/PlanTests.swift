@@ -37,6 +37,7 @@ import Testing
                 id = "door"
                 driver = "gpio"
                 line = 17
+                bias = "pull-up"
 
                 """)
     }

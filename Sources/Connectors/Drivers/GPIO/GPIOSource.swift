@@ -26,7 +26,7 @@ package struct GPIOSource: DriverConnector {
     package init?(_ table: TableReader) {
         let chip = table.value(
             "chip", ValueType.identifier.checked("name, label or path", Self.checkChip), default: "gpiochip0",
-            "The GPIO chip. A label such as `pinctrl-bcm2835` stays the same if the kernel renumbers the chips. If `gpiochip0` is missing, it stands for the header of a Raspberry Pi."
+            "The GPIO chip. A label such as `pinctrl-bcm2835` stays the same if the kernel renumbers the chips. On a Raspberry Pi, `gpiochip0` always stands for the header."
         )
         let number = table.required(
             "line", Self.lineName, example: #"3, or its name: line = "DOOR""#,

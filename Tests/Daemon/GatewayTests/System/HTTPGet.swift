@@ -42,7 +42,7 @@ enum HTTPGet {
         guard connected == 0 else { throw ChildFailure(description: "connect: errno \(errno)") }
         var patience = timeval(tv_sec: 20, tv_usec: 0)
         setsockopt(descriptor, SOL_SOCKET, SO_RCVTIMEO, &patience, socklen_t(MemoryLayout<timeval>.size))
-        let request = Array("\(method) \(target) HTTP/1.1\r\nhost: covey\r\nconnection: close\r\n\r\n".utf8)
+        let request = Array("\(method) \(target) HTTP/1.1\r\nhost: localhost\r\nconnection: close\r\n\r\n".utf8)
         guard send(descriptor, request, request.count, CInt(MSG_NOSIGNAL)) == request.count else {
             throw ChildFailure(description: "send: errno \(errno)")
         }

@@ -7,7 +7,7 @@ import Synchronization
 
 /// Makes one line of a connection and its subscriptions.
 private final class ConnectionLine: Sendable {
-    private static let listedFilters = 12
+    private static let listedFilters = 24
 
     private let state = Mutex((subscribes: false, connection: String?.none))
 
