@@ -14,7 +14,7 @@ probe.parent.mkdir()
 probe.write_text("12000\n")
 entries = "".join(
     f'[[device]]\nid = "x-{{device}}"\ndriver = "mqtt"\ndecoder = "{decoder}"\n' for decoder in ["zigbee2mqtt", "esphome", "shelly", "tasmota"]
-) + "describe = true\n"
+) + '[[device]]\nid = "y-{device}"\ndriver = "mqtt"\ndiscover = "tasmota"\ndescribe = true\n'
 north = Gateway("north", broker.toml + entries + f"""
     [[device]]
     id = "wire"
