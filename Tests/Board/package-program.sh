@@ -14,8 +14,8 @@ folder=$(realpath "${2:?$usage}")
 here=$(cd "$(dirname "$0")" && pwd -P)
 
 # A small program takes the place of the large one, which would be compressed for a minute.
-original=$(PLUGIN=${program%/*}/stamps.so VERSION=0~test SOURCE_DATE_EPOCH=$(date +%s) DEBFULLNAME=Tests DEBEMAIL=tests@localhost \
-    "$here/../../Deploy/debian/build.sh" /bin/true "$folder" "$program")
+original=$(PLUGIN=${program%/*}/stamps.so VERSION=$("$program" --version)~test SOURCE_DATE_EPOCH=$(date +%s) DEBFULLNAME=Tests \
+    DEBEMAIL=tests@localhost "$here/../../Deploy/debian/build.sh" /bin/true "$folder" "$program")
 stage=$(mktemp -d)
 trap 'rm -rf "$stage" "$original"' EXIT
 trap 'exit 1' HUP INT TERM
