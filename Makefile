@@ -62,7 +62,7 @@ TEST_PACKAGES  := $(PORTABLE_PACKAGES) mosquitto-clients strace procps zsh fish 
 .PHONY: help run test lint build release install format bench bench-covey soak sim sim-plant power-loss arm64 deb test-deb clean setup-build setup-run setup-test lab board
 .PHONY: slow-link many-sites stamp-events power-cuts screenshots modbus-soak spreadsheets test-statistics reference test-only test-program check-example lint-scripts docs
 .PHONY: test-system setup-portable record-times transcript
-.PHONY: test-pi test-arm64 bench-footprint bench-counts bench-stamps bench-modbus bench-traffic bench-first-view bench-page-bytes
+.PHONY: test-pi test-arm64 bench-messages bench-footprint bench-counts bench-stamps bench-modbus bench-traffic bench-first-view bench-page-bytes
 .PHONY: test-upgrade bench-adapters lab-adapters lab-kernel lab-python board-kernel test-jobs test-gpiod2 test-all test-unit test-long test-boards test-container build-benchmarks drill fuzz
 
 define HELP
@@ -106,6 +106,7 @@ Packages and documentation:
 
 Benchmarks and experiments:
   make bench             the figures of Documentation/Reference/Benchmarks.md
+  make bench-messages    the CPU time of a message beside a mosquitto bridge, collectd and the releases EARLIER=PACKAGE
   make bench-footprint   wake-ups, CPU, memory and size beside the releases EARLIER=PACKAGE and collectd (root)
   make bench-counts      instructions and allocations for each message, by stage, beside the releases EARLIER=PACKAGE
   make bench-covey       clusters of real gateways: durable readings, takeover, repair, and membership compared with serf (root)
@@ -444,10 +445,10 @@ install: release
 # Each program starts what it needs, prints its tables and puts them into the page.
 bench: setup-test
 	$(call apt_install,$(STORE_PACKAGES) chromium-headless-shell)
-	for program in covey ingest-benchmark store-benchmark footprint-benchmark integration-benchmark; do \
+	for program in covey store-benchmark footprint-benchmark integration-benchmark; do \
 	    $(COMPILE) $(RELEASE) --product $$program || exit 1; done
 	@cd "$$($(SWIFT) build $(RELEASE) --show-bin-path)" && export COVEY_BENCH_PAGE="$(CURDIR)/Documentation/Reference/Benchmarks.md" && \
-	    ./ingest-benchmark && ./store-benchmark append && ./store-benchmark flash && ./store-benchmark rest 12 && \
+	    ./store-benchmark append && ./store-benchmark flash && ./store-benchmark rest 12 && \
 	    ./footprint-benchmark load && ./footprint-benchmark start && ./footprint-benchmark rings 3 100 1024 && \
 	    ./integration-benchmark
 	Benchmarks/Browsers/browsers.py "$$($(SWIFT) build $(RELEASE) --show-bin-path)/covey"
@@ -476,7 +477,12 @@ bench-covey: setup-test
 
 # These benchmarks measure PROGRAM, or else a new release build. The scripts that have options get OPTIONS.
 MEASURED = $(or $(PROGRAM),$(BUILD)/covey)
-bench-footprint bench-counts bench-stamps bench-modbus bench-traffic bench-first-view bench-page-bytes: $(if $(PROGRAM),,release)
+bench-messages bench-footprint bench-counts bench-stamps bench-modbus bench-traffic bench-first-view bench-page-bytes: $(if $(PROGRAM),,release)
+
+bench-messages:
+	$(call apt_install,$(FOOTPRINT_PACKAGES))
+	python3 -B Benchmarks/Comparison/messages.py $(MEASURED) $(EARLIER) $(OPTIONS)
+	python3 -B Benchmarks/Comparison/alarm_burst.py $(MEASURED) $(EARLIER)
 
 # EARLIER has released packages or programs, and the ratios are to the first.
 # A short run: OPTIONS='--measures idle ordinary --seconds 20'.

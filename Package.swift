@@ -514,7 +514,6 @@ package.targets += [
     .target(
         name: "BenchmarkKit", dependencies: ["APIDocuments", "Environment", "Model", "TestKit"], path: "Benchmarks/Kit",
         swiftSettings: strict),
-    program("ingest-benchmark", ["APIDocuments", "BenchmarkKit", "CMosquitto", "TestKit"], path: "Benchmarks/Ingest"),
     program(
         "store-benchmark",
         [

@@ -26,10 +26,9 @@ LOADS = {
     "ordinary": Load(rate=1),
     "site": Load(rate=1, alarms=10, thermostats=2, gateways=3),
     "cluster": Load(sensors=0, gateways=10),
-    "messages": Load(sensors=1000, values_per_message=1, rate=1000),
 }
 # The loads of a phase are light enough to run together.
-PHASES = [["idle", "series", "alarms", "ordinary"], ["site", "cluster"], ["messages"]]
+PHASES = [["idle", "series", "alarms", "ordinary"], ["site", "cluster"]]
 MEASURES = [*LOADS, "size", "commits"]
 ROWS: list[tuple[str, str, Callable[[Usage], float]]] = [
     ("idle", "idle wake-ups/s", Usage.wakeups),
@@ -42,10 +41,9 @@ ROWS: list[tuple[str, str, Callable[[Usage], float]]] = [
     ("site", "wake-ups/s on a site's board", Usage.wakeups),
     ("site", "CPU on a site's board, ms/s", Usage.cpu),
     ("cluster", "idle bytes/s of each of ten gateways", Usage.sent_bytes),
-    ("messages", "CPU for each message, µs", lambda usage: usage.cpu_per_sample() / LOADS["messages"].rate),
-    ("messages", "private memory with 1,000 devices, MiB", Usage.private),
 ]
-TICKS_PER_SECOND = 100
+# Real sensors are independent, so each message has a tick of its own.
+TICKS_PER_SECOND = 1000
 
 
 def print_row(title: str, values: list[float]) -> None:
@@ -111,7 +109,7 @@ def main() -> None:
     parser.add_argument("program", help="a program or a Debian package")
     parser.add_argument("earlier", nargs="+", help="released programs or packages; the ratios are to the first")
     parser.add_argument("--measures", nargs="+", choices=MEASURES, default=MEASURES)
-    parser.add_argument("--seconds", type=int, default=40, help="the measured time of each of the three phases")
+    parser.add_argument("--seconds", type=int, default=40, help="the measured time of each phase")
     parser.add_argument("--warm-up", type=int, default=65, help="seconds of load before that time; a site is busier in its first minute")
     parser.add_argument("--commits", type=int, default=100_000)
     options = parser.parse_args()

@@ -1,4 +1,4 @@
-"""Gateways and collectd at the same job: they read sensors from MQTT, and upload to HTTP. Each setup has its own broker and receiver."""
+"""Gateways and their peers at the same job: they read sensors from MQTT, and upload to HTTP. Each setup has its own broker and receiver."""
 
 import abc
 import contextlib
@@ -11,6 +11,7 @@ import subprocess
 import sys
 import tempfile
 import threading
+import time
 from typing import Any
 
 import webhooks
@@ -18,6 +19,7 @@ from launcher import Daemon, free_port, spawn, until
 from mqtt_packets import CONNECT, PUBLISH, SUBSCRIBE, packet, string
 
 COLLECTD = "/usr/sbin/collectd"
+MOSQUITTO = "/usr/sbin/mosquitto"
 METRICS = ["Temperature", "Humidity", "Pressure"]
 
 
@@ -31,6 +33,8 @@ class Load:
     alarms: int = 0
     thermostats: int = 0
     gateways: int = 1
+    publishes: bool = True
+    has_stamps: bool = False
 
     @property
     def suits_collectd(self) -> bool:
@@ -60,7 +64,14 @@ class Setup(abc.ABC):
         self.start_broker()
         self.start()
         if load.sensors:
-            until(f"{program} subscribes", lambda: "tele/" in (self.folder / "broker.log").read_text())
+            until(f"{program} subscribes", self.is_subscribed)
+
+    def is_subscribed(self) -> bool:
+        return "tele/" in (self.folder / "broker.log").read_text()
+
+    def broker_options(self) -> str:
+        """Returns further lines for mosquitto."""
+        return ""
 
     @abc.abstractmethod
     def start(self) -> None:
@@ -76,7 +87,10 @@ class Setup(abc.ABC):
 
     def verify(self) -> None:
         """A program that did not do its job would look cheap."""
-        until(f"{self.program} has uploaded all values of {self.load}", lambda: self.uploaded >= self.sent * len(self.metrics))
+        until(f"{self.program} has uploaded all values of {self.load}", self.has_uploaded_all)
+
+    def has_uploaded_all(self) -> bool:
+        return self.uploaded >= self.sent * len(self.metrics)
 
     def spawn(self, *command: object, **options: Any) -> subprocess.Popen[Any]:
         process = self.stack.enter_context(spawn(*command, cwd=self.folder, **options))
@@ -84,30 +98,37 @@ class Setup(abc.ABC):
         return process
 
     def start_broker(self) -> None:
-        (self.folder / "broker.conf").write_text(
-            f"listener {self.broker_port} 127.0.0.1\nallow_anonymous true\nuser root\nset_tcp_nodelay true\n"
-            "max_queued_messages 0\nmax_inflight_messages 4096\nlog_type subscribe\n"
-        )
-        with (self.folder / "broker.log").open("w") as log:
-            self.spawn("/usr/sbin/mosquitto", "-c", "broker.conf", stderr=log)
+        self.broker = self.run_mosquitto("broker", self.broker_port, self.broker_options())
         self.publisher = self.connect("sensors")
 
-    def connect(self, name: str) -> socket.socket:
-        client = self.stack.enter_context(until("the broker runs", lambda: socket.create_connection(("127.0.0.1", self.broker_port))))
+    def run_mosquitto(self, name: str, port: int, options: str = "") -> subprocess.Popen[Any]:
+        (self.folder / f"{name}.conf").write_text(
+            f"listener {port} 127.0.0.1\nallow_anonymous true\nuser root\nset_tcp_nodelay true\n"
+            f"max_queued_messages 0\nmax_inflight_messages 4096\nlog_type subscribe\n{options}"
+        )
+        with (self.folder / f"{name}.log").open("w") as log:
+            return self.spawn(MOSQUITTO, "-c", f"{name}.conf", stderr=log)
+
+    def connect(self, name: str, port: int | None = None) -> socket.socket:
+        address = ("127.0.0.1", port or self.broker_port)
+        client = self.stack.enter_context(until("the broker runs", lambda: socket.create_connection(address)))
         client.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         client.sendall(packet(CONNECT, string("MQTT") + bytes([4, 2, 0, 0]) + string(name)))
         return client
 
-    def publish_until(self, total: int) -> None:
-        """Sends messages until there have been `total`. The values are random walks."""
+    def packets_until(self, total: int) -> bytes:
+        """Makes messages until there have been `total`. The values are random walks."""
         packets = []
         while self.sent < total:
             sensor = self.sent % self.load.sensors
             self.tenths[sensor] = [value + self.dice.randint(-1, 1) for value in self.tenths[sensor]]
             packets.append(self.message(sensor, [value / 10 for value in self.tenths[sensor]]))
             self.sent += 1
-        if packets:
-            self.publisher.sendall(b"".join(packets))
+        return b"".join(packets)
+
+    def publish_until(self, total: int) -> None:
+        if packets := self.packets_until(total):
+            self.publisher.sendall(packets)
             # The acknowledgements would fill the socket.
             with contextlib.suppress(BlockingIOError):
                 self.publisher.recv(4096, socket.MSG_DONTWAIT)
@@ -116,6 +137,10 @@ class Setup(abc.ABC):
 def publication(topic: str, payload: str) -> bytes:
     """A packet with QoS 1."""
     return packet(PUBLISH | 2, string(topic) + b"\0\1" + payload.encode())
+
+
+def tasmota_report(sensor: int, values: dict[str, float]) -> bytes:
+    return publication(f"tele/sensor-{sensor}/SENSOR", json.dumps({"BME280": values, "TempUnit": "C"}))
 
 
 def run_relays(client: socket.socket) -> None:
@@ -130,6 +155,13 @@ def run_relays(client: socket.socket) -> None:
 
 class Gateways(Setup):
     """Gateways without sensors have a network namespace, so that their bytes can be counted."""
+
+    def broker_options(self) -> str:
+        """The plugin of a package is not beside its program."""
+        if not self.load.has_stamps:
+            return ""
+        folder = pathlib.Path(self.program).parent
+        return f"plugin {folder / 'stamps.so' if (folder / 'stamps.so').exists() else folder.parent / 'lib/covey/stamps.so'}\n"
 
     def start(self) -> None:
         prefix = [] if self.load.sensors else self.make_network()
@@ -162,7 +194,7 @@ class Gateways(Setup):
 
     def apply_site(self) -> None:
         threading.Thread(target=run_relays, args=[self.connect("relays")], daemon=True).start()
-        (self.folder / "site.toml").write_text('site.name = "farm"\nstate = [{ name = "commands", model = "linearizable" }]\n' + self.job())
+        (self.folder / "site.toml").write_text('site.name = "farm"\n' + self.job())
         command = [self.program, "site", "apply", "site.toml", "--socket", str(self.daemons[0].socket)]
         applied = subprocess.run(command, cwd=self.folder, stdin=subprocess.DEVNULL, capture_output=True, text=True)
         assert applied.returncode == 0, applied.stdout + applied.stderr
@@ -173,6 +205,7 @@ class Gateways(Setup):
             [[broker]]
             name = "hub"
             url = "mqtt://127.0.0.1:{self.broker_port}"
+            publish = {str(self.load.publishes).lower()}
             [[device]]
             id = "{{device}}"
             driver = "mqtt"
@@ -204,7 +237,7 @@ class Gateways(Setup):
         return text
 
     def message(self, sensor: int, values: list[float]) -> bytes:
-        return publication(f"tele/sensor-{sensor}/SENSOR", json.dumps({"BME280": dict(zip(self.metrics, values, strict=True)), "TempUnit": "C"}))
+        return tasmota_report(sensor, dict(zip(self.metrics, values, strict=True)))
 
     def receive(self, request: webhooks.Request) -> None:
         if request.path == "/readings":
@@ -218,6 +251,37 @@ class Gateways(Setup):
             for daemon in self.daemons:
                 for reason in daemon.get("/v1/status")["reasons"]:
                     print(f"{self.program} reports under {self.load}: {reason}", file=sys.stderr)
+
+
+class Bridge(Setup):
+    """The sensors' own broker forwards their messages to a second one. It stores nothing and parses no JSON."""
+
+    def broker_options(self) -> str:
+        port = free_port()
+        self.run_mosquitto("target", port)
+        client = self.connect("receiver", port)
+        client.sendall(packet(SUBSCRIBE, b"\0\1" + string("tele/#") + b"\0"))
+        threading.Thread(target=self.count_messages, args=[client], daemon=True).start()
+        return f"connection cloud\naddress 127.0.0.1:{port}\ntopic tele/# out 1\ncleansession false\nnotifications false\n"
+
+    def count_messages(self, client: socket.socket) -> None:
+        """Each message has one comma. A word could be split between two reads."""
+        with contextlib.suppress(OSError):
+            while data := client.recv(65_536):
+                self.uploaded += data.count(b",")
+                time.sleep(0.05 if len(data) < 4096 else 0)
+
+    def is_subscribed(self) -> bool:
+        return "tele/" in (self.folder / "target.log").read_text()
+
+    def start(self) -> None:
+        self.pids.append(self.broker.pid)
+
+    def message(self, sensor: int, values: list[float]) -> bytes:
+        return tasmota_report(sensor, dict(zip(self.metrics, values, strict=True)))
+
+    def receive(self, request: webhooks.Request) -> None:
+        raise AssertionError(f"a bridge has sent the request {request.path}")
 
 
 class Collectd(Setup):

@@ -55,7 +55,7 @@ struct Load {
     }
 
     private func measure(_ item: Case) async throws -> Figures {
-        let broker = try MosquittoBroker(options: Publishers.unlimited)
+        let broker = try MosquittoBroker(options: MosquittoBroker.unlimited)
         try await broker.start()
         let receiver = HTTPReceiver(taker: { $0.count })
         let port = try await receiver.start()

@@ -70,7 +70,7 @@ func decoding() throws {
 
 /// The seconds in which a real gateway uploads its backlog, and in which the database's own client writes the same.
 func upload(_ count: Int, to kind: DatabaseServer.Kind, lines: Int) async throws -> (covey: Double, plain: Double) {
-    let (server, broker) = (try await DatabaseServer(kind), try MosquittoBroker(options: Publishers.unlimited))
+    let (server, broker) = (try await DatabaseServer(kind), try MosquittoBroker(options: MosquittoBroker.unlimited))
     try await broker.start()
     await server.kill()
     let sink = "[[upload]]\nname = 'db'\nsink = '\(kind == .postgres ? "postgres" : "influx")'\nurl = '\(server.url)'\n"
@@ -131,7 +131,7 @@ func upload(_ count: Int, to kind: DatabaseServer.Kind, lines: Int) async throws
 /// Ingest at full speed from 1,000 devices, while so many clients follow the stream of the view with all values.
 func ingest(_ count: Int, pages: Int) async throws -> (rate: Double, residentMiB: Double) {
     let (broker, address) = (
-        try MosquittoBroker(options: Publishers.unlimited), "127.0.0.1:\(try MosquittoBroker.freePort())"
+        try MosquittoBroker(options: MosquittoBroker.unlimited), "127.0.0.1:\(try MosquittoBroker.freePort())"
     )
     try await broker.start()
     let gateway = try await RunningGateway {

@@ -25,7 +25,7 @@ struct Soak {
         }
         let soak = Soak(
             minutes: minutes, rate: numbers.dropFirst().first ?? 1000,
-            broker: try MosquittoBroker(options: Publishers.unlimited))
+            broker: try MosquittoBroker(options: MosquittoBroker.unlimited))
         exit(try await soak.run() ? 0 : 1)
     }
 
