@@ -7,7 +7,7 @@ extension SharedFeed {
     // MARK: Events
 
     mutating func setMembers(
-        _ own: NodeID, _ present: [NodeID], now: MonotonicInstant, _ out: inout [SharedFeedDirective<Payload>]
+        _ own: NodeID, _ present: [NodeID], now: MonotonicInstant, _ out: inout [SharedFeedDirective]
     ) {
         if own != node {
             node = own
@@ -20,7 +20,7 @@ extension SharedFeed {
     }
 
     /// Announces all routes under a new epoch, and waits until the others hand over.
-    mutating func restart(now: MonotonicInstant, _ out: inout [SharedFeedDirective<Payload>]) {
+    mutating func restart(now: MonotonicInstant, _ out: inout [SharedFeedDirective]) {
         guard case .serving = phase else { return resetRoles() }
         epoch &+= 1
         announce(now: now, &out)
@@ -74,7 +74,7 @@ extension SharedFeed {
 
     // MARK: Consequences
 
-    mutating func proceed(now: MonotonicInstant, _ out: inout [SharedFeedDirective<Payload>]) {
+    mutating func proceed(now: MonotonicInstant, _ out: inout [SharedFeedDirective]) {
         if !isDiscoveryComplete, discoveryEnd.map({ $0 <= now }) ?? false {
             isDiscoveryComplete = true
             needsReview = true
@@ -104,7 +104,7 @@ extension SharedFeed {
         return wasChallenged ? latest : latest.orEarlier(firstPeerAt?.advanced(by: settings.announcementTimeout))
     }
 
-    private mutating func announce(now: MonotonicInstant, _ out: inout [SharedFeedDirective<Payload>]) {
+    private mutating func announce(now: MonotonicInstant, _ out: inout [SharedFeedDirective]) {
         phase = .serving(since: now)
         confirmedAt = nil
         resetRoles()
@@ -120,7 +120,7 @@ extension SharedFeed {
         needsReview = true
     }
 
-    mutating func publishEntry(now: MonotonicInstant, _ out: inout [SharedFeedDirective<Payload>]) {
+    mutating func publishEntry(now: MonotonicInstant, _ out: inout [SharedFeedDirective]) {
         isCurrent = isCaughtUp(now: now)
         let entry = SharedFeedEntry(
             epoch: epoch, routes: routes, isCurrent: isCurrent, hasSession: hasSession,
@@ -140,7 +140,7 @@ extension SharedFeed {
         dropCoveredBacklog(announcedAt: since)
     }
 
-    private mutating func withdraw(_ out: inout [SharedFeedDirective<Payload>]) {
+    private mutating func withdraw(_ out: inout [SharedFeedDirective]) {
         phase = .disconnected
         lostAt = nil
         confirmedAt = nil

@@ -22,7 +22,7 @@ extension SharedFeed {
         case nobody
     }
 
-    func owner(of message: SharedMessage<Payload>) -> Owner {
+    func owner(of message: SharedMessage) -> Owner {
         guard isDiscoveryComplete else { return .peer }
         if case .serving = phase, verdict(message.route, message.topic) == .process { return .thisGateway }
         return hasServer(of: message.route) ? .peer : .nobody
@@ -52,7 +52,7 @@ extension SharedFeed {
 
     /// Number of gateways that rank before this one; 0 for the owner. A peer without the route may have removed it too,
     /// and still remember the message.
-    func rank(_ message: SharedMessage<Payload>) -> Int {
+    func rank(_ message: SharedMessage) -> Int {
         let route = message.route
         let topic = message.topic
         let own = ownRank(route, topic)

@@ -30,7 +30,7 @@ extension SharedFeed {
     // MARK: Own routes
 
     mutating func setRoutes(
-        _ new: [RouteID], now: MonotonicInstant, _ out: inout [SharedFeedDirective<Payload>]
+        _ new: [RouteID], now: MonotonicInstant, _ out: inout [SharedFeedDirective]
     ) {
         // If all gateways removed a route while its messages wait, each of them would process these.
         let ids = Set(new + undecidedRoutes).sorted()
@@ -90,7 +90,7 @@ extension SharedFeed {
 
     // MARK: An unwritable card
 
-    mutating func setCanStore(_ canStore: Bool, now: MonotonicInstant, _ out: inout [SharedFeedDirective<Payload>]) {
+    mutating func setCanStore(_ canStore: Bool, now: MonotonicInstant, _ out: inout [SharedFeedDirective]) {
         self.canStore = canStore
         needsReview = true
         guard case .serving = phase else { return }
@@ -160,7 +160,7 @@ extension SharedFeed {
     // MARK: Consequences
 
     /// Ends the releases and claims that are complete, and claims the routes that have lost their primary.
-    mutating func updateRoles(now: MonotonicInstant, _ out: inout [SharedFeedDirective<Payload>]) {
+    mutating func updateRoles(now: MonotonicInstant, _ out: inout [SharedFeedDirective]) {
         if let deferredRoutes, undecidedRoutes.isEmpty { setRoutes(deferredRoutes, now: now, &out) }
         for index in peers.indices where !peers[index].releases.isEmpty { endReleases(ofPeerAt: index, now: now) }
         guard case .serving = phase else { return }

@@ -26,7 +26,7 @@ import Replication
 ///
 /// That holds for all messages. Which of them are stored already is known by ``StampedFeed`` if they have stamps, and
 /// is guessed otherwise. `Unstamped/SharedFeed+Guessing.swift` has all calls from here into that guessing.
-package struct SharedFeed<Payload: Sendable>: Sendable {
+package struct SharedFeed: Sendable {
     /// The state of this gateway at the broker.
     enum Phase: Hashable {
         /// Not connected.
@@ -138,7 +138,7 @@ package struct SharedFeed<Payload: Sendable>: Sendable {
     var open: [(id: BatchID, reports: [Report])] = []
     var nextTaken: UInt64 = 0
 
-    var unstamped = Guesses<Payload>()
+    var unstamped = Guesses()
 
     /// - Parameter reporter: A random number that was never used before.
     package init(node: NodeID, reporter: UInt64, settings: SharedFeedSettings = SharedFeedSettings()) {
@@ -150,8 +150,8 @@ package struct SharedFeed<Payload: Sendable>: Sendable {
     /// Processes one event. The directives must be performed in order.
     package mutating func step(
         _ event: SharedFeedEvent, now: MonotonicInstant
-    ) -> [SharedFeedDirective<Payload>] {
-        var out: [SharedFeedDirective<Payload>] = []
+    ) -> [SharedFeedDirective] {
+        var out: [SharedFeedDirective] = []
         if startedAt == nil { startedAt = now }
         steppedAt = now
         switch event {

@@ -50,13 +50,13 @@ package enum SharedFeedEvent: Sendable {
     case tick
 }
 
-package enum SharedFeedDirective<Payload: Sendable>: Sendable {
+package enum SharedFeedDirective: Sendable {
     /// Publish the announcement to the cluster; `nil`: withdraw it.
     case announce(SharedFeedEntry?)
     /// Frames to one node must stay in order.
     case frame([UInt8], to: NodeID)
     /// Process these messages as if they had just arrived. They are acknowledged already.
-    case process(BatchID, [SharedMessage<Payload>])
+    case process(BatchID, [SharedMessage])
 }
 
 /// Outcomes of the messages for which this gateway stood by. `stoodBy = waiting + confirmed + takenOver + rescued +

@@ -46,7 +46,7 @@ struct Report: Sendable {
 }
 
 /// A message on one of its routes, as this gateway received it.
-package struct SharedMessage<Payload: Sendable>: Sendable {
+package struct SharedMessage: Sendable {
     package let route: RouteID
     /// Hash of the topic, the same on every gateway: each topic has one owner.
     package let topic: UInt64
@@ -63,7 +63,8 @@ package struct SharedMessage<Payload: Sendable>: Sendable {
     package let isQueued: Bool
     /// `nil` if it has none.
     package let stamp: BrokerStamp?
-    package let payload: Payload
+    /// What the caller needs to process it later. A generic type would cost more than all decisions about it.
+    private let payload: any Sendable
     let key: MessageKey
     /// The time since which the message may have waited in the socket, because the link did not read.
     var earliestArrival: MonotonicInstant
@@ -74,7 +75,7 @@ package struct SharedMessage<Payload: Sendable>: Sendable {
     package init(
         route: RouteID, topic: UInt64, hash: UInt64, bytes: Int, arrival: MonotonicInstant, messageID: UInt16,
         isRedelivery: Bool, wasInFlight: Bool = false, isQueued: Bool = false, stamp: BrokerStamp? = nil,
-        payload: Payload
+        payload: any Sendable
     ) {
         self.route = route
         self.topic = topic
@@ -88,6 +89,11 @@ package struct SharedMessage<Payload: Sendable>: Sendable {
         self.payload = payload
         key = MessageKey(hash: hash, route: route, isAcknowledged: messageID > 0)
         earliestArrival = arrival
+    }
+
+    package func payload<Payload>(as type: Payload.Type) -> Payload {
+        guard let payload = payload as? Payload else { preconditionFailure("the payload is no \(type)") }
+        return payload
     }
 
     package var mark: StampMark? { stamp?.mark(onRoute: route.rawValue) }

@@ -9,12 +9,12 @@ struct BrokerCluster {
     static let plugs = RouteID(1)
     static let pumps = RouteID(2)
 
-    private(set) var brokers: [SharedBroker<Int>]
+    private(set) var brokers: [SharedBroker]
     /// The messages that each gateway has processed.
     private(set) var processed: [[Int]]
     /// The messages that each gateway was told to take over.
-    private(set) var takenOver: [[SharedMessage<Int>]]
-    private var lastTakeover: [Int: (batch: BatchID, messages: [SharedMessage<Int>])] = [:]
+    private(set) var takenOver: [[SharedMessage]]
+    private var lastTakeover: [Int: (batch: BatchID, messages: [SharedMessage])] = [:]
     private(set) var now = MonotonicInstant(nanoseconds: 1_000_000_000)
     private var pages: [[UInt64: [[UInt8]]]]
     private var heardPages: [[UInt64: [[UInt8]]]]
@@ -92,7 +92,7 @@ struct BrokerCluster {
     }
 
     /// What the gateway would store of its last takeover, if the turn of that came only now.
-    mutating func dequeue(at index: Int) -> (batch: BatchID, messages: [SharedMessage<Int>])? {
+    mutating func dequeue(at index: Int) -> (batch: BatchID, messages: [SharedMessage])? {
         guard let (batch, messages) = lastTakeover[index] else { return nil }
         return (batch, brokers[index].dequeue(batch, messages, now: now))
     }
@@ -127,8 +127,8 @@ struct BrokerCluster {
         rings[index] = ring
     }
 
-    private mutating func store(_ messages: [SharedMessage<Int>], at index: Int) {
-        processed[index] += messages.map(\.payload)
+    private mutating func store(_ messages: [SharedMessage], at index: Int) {
+        processed[index] += messages.map { $0.payload(as: Int.self) }
         rings[index, default: StampUpdate()].merged.formUnion(StampSet(messages.compactMap(\.mark)))
     }
 

@@ -14,7 +14,7 @@ struct FeedWorld {
     /// One gateway, and its session at the broker.
     struct Gateway {
         var node: NodeID
-        var feed: SharedFeed<Int>?
+        var feed: SharedFeed?
         /// `true` if `feed` is set. Reading `feed` itself would copy all of it.
         var isAlive = false
         var run = 0
@@ -244,7 +244,8 @@ struct FeedWorld {
                 } else {
                     later(wait, .frame(bytes, from: index, to: other, lifeOfSender: gateways[index].run))
                 }
-            case .process(let id, let taken): commit(id, taken.map(\.payload), acknowledge: false, at: index)
+            case .process(let id, let taken):
+                commit(id, taken.map { $0.payload(as: Int.self) }, acknowledge: false, at: index)
             }
         }
         readWake(index)

@@ -9,7 +9,7 @@ struct ListeningTests {
     /// A gateway that has returned to its session, and a peer that has read during its absence.
     private struct Listener {
         static let peer = NodeID(high: 0, low: 2)
-        var feed = SharedFeed<Int>(node: NodeID(high: 0, low: 1), reporter: 1)
+        var feed = SharedFeed(node: NodeID(high: 0, low: 1), reporter: 1)
         var now = MonotonicInstant(nanoseconds: 100_000_000_000)
         var reported: UInt64 = 0
 
@@ -43,20 +43,20 @@ struct ListeningTests {
         }
 
         func message(_ content: UInt64, topic: UInt64 = 0, isRedelivery: Bool = false, isQueued: Bool = false)
-            -> SharedMessage<Int>
+            -> SharedMessage
         {
             SharedMessage(
                 route: FeedWorld.route, topic: topic, hash: content, bytes: 10, arrival: now, messageID: 1,
                 isRedelivery: isRedelivery, isQueued: isQueued, payload: 0)
         }
 
-        mutating func admit(_ message: SharedMessage<Int>) -> SharedDecision? {
+        mutating func admit(_ message: SharedMessage) -> SharedDecision? {
             feed.admit([message], now: now)?.decisions.first
         }
 
-        mutating func report(_ messages: [SharedMessage<Int>], age: UInt64 = 0) {
+        mutating func report(_ messages: [SharedMessage], age: UInt64 = 0) {
             let frame = ReportFrame(
-                to: SharedFeed<Int>.listenerAddress(2), reporter: 9, isComplete: true, covers: true, first: reported,
+                to: SharedFeed.listenerAddress(2), reporter: 9, isComplete: true, covers: true, first: reported,
                 reports: messages.map { ReportFrame.Report(key: $0.key, age: age) })
             reported += UInt64(messages.count)
             _ = feed.step(.frame(frame.bytes, from: Self.peer), now: now)

@@ -168,7 +168,7 @@ struct RouteTests {
 
     @Test("A report is not forgotten together with an old one of the same content")
     func oldReports() {
-        func message(_ hash: Int) -> SharedMessage<Int> {
+        func message(_ hash: Int) -> SharedMessage {
             SharedMessage(
                 route: plugs, topic: 1, hash: UInt64(hash), bytes: 9, arrival: MonotonicInstant(nanoseconds: 0),
                 messageID: 1, isRedelivery: false, payload: 0)

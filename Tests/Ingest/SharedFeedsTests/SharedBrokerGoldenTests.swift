@@ -129,7 +129,7 @@ struct SharedBrokerGoldenTests {
     }
 
     @Test func `the key before each message`() {
-        golden(SharedBroker<Int>.seal([8, 9], key: 300), "2c010000000000000809")
+        golden(SharedBroker.seal([8, 9], key: 300), "2c010000000000000809")
     }
 
     /// `StampTests` has the text of a stamp, and the notice of 53a518a9.

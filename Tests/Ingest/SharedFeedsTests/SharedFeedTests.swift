@@ -275,7 +275,7 @@ struct SharedFeedTests {
 
     @Test("Invalid reports are counted and ignored")
     func malformed() {
-        var feed = SharedFeed<Int>(node: NodeID(high: 0, low: 1), reporter: 1)
+        var feed = SharedFeed(node: NodeID(high: 0, low: 1), reporter: 1)
         let now = MonotonicInstant(nanoseconds: 1)
         let other = NodeID(high: 0, low: 2)
         var random = SeededRandom(seed: 9)
@@ -348,7 +348,7 @@ struct SharedFeedTests {
 
     @Test("When the memory is full, the oldest messages are dropped and counted")
     func fullMemory() {
-        var feed = SharedFeed<Int>(node: NodeID(high: 0, low: 1), reporter: 1)
+        var feed = SharedFeed(node: NodeID(high: 0, low: 1), reporter: 1)
         // The other gateway owns topic 5 of this route.
         let (route, other) = (RouteID(1), NodeID(high: 0, low: 2))
         var now = MonotonicInstant(nanoseconds: 0)

@@ -174,7 +174,7 @@ import Testing
         cluster.receiveStamped([2], at: 0, qos: 0)
         cluster.step(0, .linkDown)
         cluster.step(0, .stopping)
-        let waiting = cluster.takenOver[0].filter { $0.payload % 1000 == 2 }
+        let waiting = cluster.takenOver[0].filter { $0.payload(as: Int.self) % 1000 == 2 }
         #expect(!waiting.isEmpty)
         #expect(cluster.dequeue(at: 0)?.messages.count == waiting.count)
         cluster.receiveStamped([2], at: 1, qos: 0)
@@ -203,7 +203,7 @@ import Testing
 
     @Test(arguments: [false, true]) func `a gateway that was challenged searches for the full time`(wasChallenged: Bool)
     {
-        var broker = SharedBroker<Int>(
+        var broker = SharedBroker(
             location: BrokerCluster.location("broker"), node: BrokerCluster.node(0), reporter: 1)
         let start = MonotonicInstant(nanoseconds: 0)
         let view = SharedBrokerEvent.cluster(

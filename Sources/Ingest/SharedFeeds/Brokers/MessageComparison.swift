@@ -66,7 +66,7 @@ struct MessageComparison: Sendable {
         if new.isEmpty { recent = [] }
     }
 
-    mutating func record(_ messages: [SharedMessage<some Sendable>]) {
+    mutating func record(_ messages: [SharedMessage]) {
         guard !candidates.isEmpty else { return }
         for message in messages where !message.isQueued {
             recent.append((message.route, message.key, message.arrival))

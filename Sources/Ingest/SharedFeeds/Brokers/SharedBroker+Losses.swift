@@ -16,7 +16,7 @@ extension SharedBroker {
     }
 
     mutating func watchSession(
-        hasSession: Bool, newID: UInt64, now: MonotonicInstant, _ out: inout [SharedBrokerDirective<Payload>]
+        hasSession: Bool, newID: UInt64, now: MonotonicInstant, _ out: inout [SharedBrokerDirective]
     ) {
         let formerID = lossWatch.sessions.id
         switch lossWatch.connected(hasSession: hasSession, newID: newID, now: now) {

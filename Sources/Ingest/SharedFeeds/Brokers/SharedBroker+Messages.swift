@@ -39,8 +39,8 @@ extension SharedBroker {
 
     /// The messages of a ``SharedBrokerDirective/process(_:_:)`` that are still to be stored. Call it when their turn
     /// has come, and store only these.
-    package mutating func dequeue(_ batch: BatchID, _ messages: [SharedMessage<Payload>], now: MonotonicInstant)
-        -> [SharedMessage<Payload>]
+    package mutating func dequeue(_ batch: BatchID, _ messages: [SharedMessage], now: MonotonicInstant)
+        -> [SharedMessage]
     {
         stamped.dequeue(batch, messages, now: now)
     }
@@ -60,7 +60,7 @@ extension SharedBroker {
     /// - Returns: `nil` if there is no decision yet. Keep the messages unacknowledged in this case, and call again
     ///   after the next step.
     package mutating func admit(
-        _ messages: [SharedMessage<Payload>], usesStamps: Bool = false, now: MonotonicInstant
+        _ messages: [SharedMessage], usesStamps: Bool = false, now: MonotonicInstant
     ) -> (decisions: [SharedDecision], taken: BatchID?)? {
         stamped.notice(now: now)
         guard !stamped.isFull else { return nil }
@@ -95,7 +95,7 @@ extension SharedBroker {
         return (decisions, batch)
     }
 
-    private var owners: StampedFeed<Payload>.Owners {
+    private var owners: StampedFeed.Owners {
         guard isShared else { return { _ in .thisGateway } }
         return { [feed, unheard = stamped.unheard] message in
             let owner = feed.owner(of: message)
@@ -105,7 +105,7 @@ extension SharedBroker {
     }
 
     /// A stamp overrules a guess that would store a message again.
-    private func checked(_ guess: SharedDecision, of message: SharedMessage<Payload>, taken: inout StampSet)
+    private func checked(_ guess: SharedDecision, of message: SharedMessage, taken: inout StampSet)
         -> SharedDecision
     {
         guard guess == .process, let mark = message.mark else { return guess }
@@ -115,8 +115,8 @@ extension SharedBroker {
     }
 
     /// The same for remembered messages.
-    mutating func unprocessed(_ messages: [SharedMessage<Payload>], of batch: BatchID, now: MonotonicInstant)
-        -> [SharedMessage<Payload>]
+    mutating func unprocessed(_ messages: [SharedMessage], of batch: BatchID, now: MonotonicInstant)
+        -> [SharedMessage]
     {
         var taken = StampSet()
         let fresh = messages.filter { checked(.process, of: $0, taken: &taken) == .process }
@@ -138,7 +138,7 @@ extension SharedBroker {
         }
     }
 
-    mutating func proceedWithStamps(now: MonotonicInstant) -> [SharedBrokerDirective<Payload>] {
+    mutating func proceedWithStamps(now: MonotonicInstant) -> [SharedBrokerDirective] {
         let hasLostPeer = stamped.noticeSilence(now: now)
         let hasOtherOwners = exchange(&ownersRevision, with: feed.ownersRevision) != feed.ownersRevision
         if hasLostPeer || hasOtherOwners, !stamped.held.isEmpty {

@@ -56,13 +56,13 @@ package enum SharedBrokerEvent: Sendable {
     case tick
 }
 
-package enum SharedBrokerDirective<Payload: Sendable>: Sendable {
+package enum SharedBrokerDirective: Sendable {
     /// Replace this gateway's pages under the key; none withdraws them.
     case publish(key: UInt64, pages: [[UInt8]])
     /// Messages to one node must stay in order.
     case send([UInt8], to: NodeID)
     /// See ``SharedFeedDirective/process(_:_:)``.
-    case process(BatchID, [SharedMessage<Payload>])
+    case process(BatchID, [SharedMessage])
     /// Pass it to the ring.
     case save(StampUpdate)
     /// Log that the broker has lost the session.
@@ -72,12 +72,12 @@ package enum SharedBrokerDirective<Payload: Sendable>: Sendable {
 /// A broker that other gateways of the cluster may read too. It finds those that do, under whichever name, and connects
 /// its ``SharedFeed`` and its ``StampedFeed`` with theirs. Each message between them begins with the 8 bytes of the
 /// recipient's key for the broker.
-package struct SharedBroker<Payload: Sendable>: Sendable {
+package struct SharedBroker: Sendable {
     package private(set) var location: BrokerLocation
     /// `false` for a gateway that processes all messages, whatever others do. It tells them nothing.
     package let isShared: Bool
-    var feed: SharedFeed<Payload>
-    var stamped: StampedFeed<Payload>
+    var feed: SharedFeed
+    var stamped: StampedFeed
     var lossWatch: LossWatch
     /// That of the identity when the versions of peers were last compared; `nil` if the peers have changed since.
     var versionsRevision: UInt64?
@@ -135,15 +135,15 @@ package struct SharedBroker<Payload: Sendable>: Sendable {
     package func owner(_ route: RouteID, _ topic: UInt64) -> NodeID? { feed.owner(route, topic) }
 
     /// The directives that withdraw everything that this gateway has published about the broker.
-    package var withdrawal: [SharedBrokerDirective<Payload>] {
+    package var withdrawal: [SharedBrokerDirective] {
         isShared ? [id.rawValue, id.routesKey, id.locationKey].map { .publish(key: $0, pages: []) } : []
     }
 
     /// Processes one event. The directives must be performed in order.
-    package mutating func step(_ event: SharedBrokerEvent, now: MonotonicInstant) -> [SharedBrokerDirective<Payload>] {
-        var out: [SharedBrokerDirective<Payload>] = []
+    package mutating func step(_ event: SharedBrokerEvent, now: MonotonicInstant) -> [SharedBrokerDirective] {
+        var out: [SharedBrokerDirective] = []
         stamped.notice(now: now)
-        var feedOut: [SharedBrokerDirective<Payload>] = []
+        var feedOut: [SharedBrokerDirective] = []
         for event in translate(event, now: now, &out) {
             tellStamped(event, now: now)
             guard isShared else {
@@ -180,7 +180,7 @@ package struct SharedBroker<Payload: Sendable>: Sendable {
     }
 
     private mutating func translate(
-        _ event: SharedBrokerEvent, now: MonotonicInstant, _ out: inout [SharedBrokerDirective<Payload>]
+        _ event: SharedBrokerEvent, now: MonotonicInstant, _ out: inout [SharedBrokerDirective]
     ) -> [SharedFeedEvent] {
         switch event {
         case .cluster(let own, let present, let pages, let twins, let wasChallenged, let canStore):
@@ -245,7 +245,7 @@ package struct SharedBroker<Payload: Sendable>: Sendable {
         }
     }
 
-    func publishLocation(_ out: inout [SharedBrokerDirective<Payload>]) {
+    func publishLocation(_ out: inout [SharedBrokerDirective]) {
         var published = location
         published.stamps = canReadStamps ? .able : .unable
         published.session = lossWatch.sessions.id

@@ -23,9 +23,9 @@ import Model
 /// A *request* asks all peers, and their answers say what they have stored and are working on. So gateways that hear
 /// each other never both process a message. `StampedFeed+Peers.swift` has that exchange. A lone gateway has no peers,
 /// and owns all topics.
-struct StampedFeed<Payload: Sendable>: Sendable {
-    typealias Message = SharedMessage<Payload>
-    typealias Owners = (Message) -> SharedFeed<Payload>.Owner
+struct StampedFeed: Sendable {
+    typealias Message = SharedMessage
+    typealias Owners = (Message) -> SharedFeed.Owner
 
     struct Held: Sendable {
         let message: Message

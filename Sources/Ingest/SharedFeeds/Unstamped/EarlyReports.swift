@@ -26,7 +26,7 @@ struct EarlyReports: Sendable {
     /// - Parameter applies: `false` for reports about earlier messages with the same content. These are discarded, as
     ///   their messages will never arrive here.
     mutating func use(
-        _ message: SharedMessage<some Sendable>, where applies: (MonotonicInstant) -> Bool = { _ in true }
+        _ message: SharedMessage, where applies: (MonotonicInstant) -> Bool = { _ in true }
     ) -> MonotonicInstant? {
         let key = message.key
         guard var known = entries.removeValue(forKey: key) else { return nil }
@@ -71,7 +71,7 @@ struct SeenMessages: Sendable {
     private var order: [Mark] = []
     private var next = 0
 
-    mutating func note(_ message: SharedMessage<some Sendable>) {
+    mutating func note(_ message: SharedMessage) {
         guard message.messageID > 0 else { return }
         let mark = Mark(messageID: message.messageID, key: message.key)
         guard marks.insert(mark).inserted else { return }
@@ -84,7 +84,7 @@ struct SeenMessages: Sendable {
         }
     }
 
-    func contains(_ message: SharedMessage<some Sendable>) -> Bool {
+    func contains(_ message: SharedMessage) -> Bool {
         marks.contains(Mark(messageID: message.messageID, key: message.key))
     }
 }

@@ -3,7 +3,7 @@ import Environment
 import Model
 
 /// What a ``SharedFeed`` remembers in order to guess which messages without stamps are stored already.
-struct Guesses<Payload: Sendable>: Sendable {
+struct Guesses: Sendable {
     /// Another gateway that is connected and only listens.
     struct Listener: Sendable {
         let node: NodeID
@@ -39,7 +39,7 @@ struct Guesses<Payload: Sendable>: Sendable {
     var absentees: [(node: NodeID, routes: SharedFeedEntry.Routes)] = []
 
     // Messages
-    var memory = StandbyMemory<Payload>()
+    var memory = StandbyMemory()
     /// The next check of messages that wait for this gateway's rank.
     var nextExpiry: MonotonicInstant?
     var earlyReports = EarlyReports()

@@ -75,7 +75,7 @@ extension SharedFeed {
     /// - Returns: `nil` if there is no decision yet. Keep the messages unacknowledged in this case, and call again
     ///   after the next step.
     package mutating func admit(
-        _ messages: [SharedMessage<Payload>], now: MonotonicInstant
+        _ messages: [SharedMessage], now: MonotonicInstant
     ) -> (decisions: [SharedDecision], taken: BatchID?)? {
         noteWait(now: now)
         if messages.contains(where: isFromQueue) { queuedAt = now }
@@ -131,7 +131,7 @@ extension SharedFeed {
         unstamped.stalls.setPaused(isPaused, now: now, settings)
     }
 
-    private mutating func remember(_ message: SharedMessage<Payload>, now: MonotonicInstant) {
+    private mutating func remember(_ message: SharedMessage, now: MonotonicInstant) {
         counts.stoodBy += 1
         unstamped.seen.note(message)
         if consumeReport(message) {
@@ -173,7 +173,7 @@ extension SharedFeed {
     }
 
     /// Ends each step.
-    mutating func goOnGuessing(now: MonotonicInstant, _ out: inout [SharedFeedDirective<Payload>]) {
+    mutating func goOnGuessing(now: MonotonicInstant, _ out: inout [SharedFeedDirective]) {
         markWitnessed()
         if needsReview { review(&out) }
         expire(now: now, &out)

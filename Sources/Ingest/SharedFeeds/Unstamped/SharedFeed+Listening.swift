@@ -13,7 +13,7 @@ extension SharedFeed {
 
     // MARK: Requests
 
-    mutating func requestReports(now: MonotonicInstant, _ out: inout [SharedFeedDirective<Payload>]) {
+    mutating func requestReports(now: MonotonicInstant, _ out: inout [SharedFeedDirective]) {
         guard case .joining = phase, unstamped.askedAt.map({ $0.advanced(by: settings.askEvery) <= now }) ?? true else {
             return
         }
@@ -69,7 +69,7 @@ extension SharedFeed {
     // MARK: Answers
 
     mutating func admitListener(
-        _ node: NodeID, _ epoch: UInt64, now: MonotonicInstant, _ out: inout [SharedFeedDirective<Payload>]
+        _ node: NodeID, _ epoch: UInt64, now: MonotonicInstant, _ out: inout [SharedFeedDirective]
     ) {
         if let known = unstamped.listeners.firstIndex(where: { $0.node == node }) {
             if unstamped.listeners[known].epoch == epoch { return unstamped.listeners[known].askedAt = now }
@@ -90,7 +90,7 @@ extension SharedFeed {
         }
         let missedSince = missedSince(node)
         unstamped.listeners.append(
-            Guesses<Payload>.Listener(
+            Guesses.Listener(
                 node: node, epoch: epoch, since: now, missedSince: missedSince,
                 next: firstReport(since: neededSince(missedSince)), handOverEnd: nextTaken,
                 isAbsenceCovered: coversAbsence(of: node), askedAt: now))
@@ -99,7 +99,7 @@ extension SharedFeed {
     /// A board has returned with another node id. Its backlog at the broker is that of the former id, so what is known
     /// about that absence applies to the new one.
     private mutating func replace(
-        _ former: NodeID, with node: NodeID, now: MonotonicInstant, _ out: inout [SharedFeedDirective<Payload>]
+        _ former: NodeID, with node: NodeID, now: MonotonicInstant, _ out: inout [SharedFeedDirective]
     ) {
         unstamped.listeners.removeAll { $0.node == former }
         if peers.contains(where: { $0.node == former }) {
@@ -114,12 +114,12 @@ extension SharedFeed {
     }
 
     /// `true` if the answer is due: all messages from before the listener's arrival are durable, here or elsewhere.
-    private func isAnswerComplete(_ listener: Guesses<Payload>.Listener) -> Bool {
+    private func isAnswerComplete(_ listener: Guesses.Listener) -> Bool {
         !listener.isAnswered && open.allSatisfy { $0.id.rawValue >= listener.handOverEnd }
             && unstamped.memory.oldest.map { $0.arrival > listener.since } ?? true
     }
 
-    mutating func sendReports(now: MonotonicInstant, _ out: inout [SharedFeedDirective<Payload>]) {
+    mutating func sendReports(now: MonotonicInstant, _ out: inout [SharedFeedDirective]) {
         unstamped.listeners.removeAll { $0.askedAt.advanced(by: settings.askEvery * 4) <= now }
         guard phase != .disconnected else { return }
         for index in unstamped.listeners.indices {
@@ -152,7 +152,7 @@ extension SharedFeed {
     /// - Returns: The new value of `forwarded`.
     func forwardReports(
         to node: NodeID, as address: UInt64, missedSince: MonotonicInstant?, after forwarded: [UInt64: UInt64],
-        now: MonotonicInstant, _ out: inout [SharedFeedDirective<Payload>]
+        now: MonotonicInstant, _ out: inout [SharedFeedDirective]
     ) -> [UInt64: UInt64] {
         var forwarded = forwarded
         let needed = neededSince(missedSince)

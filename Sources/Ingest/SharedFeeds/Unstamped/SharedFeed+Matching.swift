@@ -8,7 +8,7 @@ import Model
 /// be applied to a later one, which would be lost. Only the arrival times can tell them apart.
 extension SharedFeed {
     /// Uses up a report that the message is durable elsewhere. Returns `false` if there is none.
-    mutating func consumeReport(_ message: SharedMessage<Payload>) -> Bool {
+    mutating func consumeReport(_ message: SharedMessage) -> Bool {
         // Brokers always queue QoS 1, so each of these reports has its message, however live the messages seem.
         let isInBacklog = isFromQueue(message) || (message.messageID > 0 && mayBeQueued(message))
         if isInBacklog, let arrival = unstamped.backlogReports.use(message) {
@@ -31,20 +31,20 @@ extension SharedFeed {
     }
 
     /// `true` if the broker had queued the message. At a high rate live messages are flagged like queued ones.
-    func isFromQueue(_ message: SharedMessage<Payload>) -> Bool {
+    func isFromQueue(_ message: SharedMessage) -> Bool {
         (message.isQueued || message.isRedelivery)
             && !(message.messageID > 0 ? unstamped.isLive.atLeastOnce : unstamped.isLive.atMostOnce)
     }
 
     /// On an uneven network, the link takes some of the first messages for live ones although they were queued.
-    private func mayBeQueued(_ message: SharedMessage<Payload>) -> Bool {
+    private func mayBeQueued(_ message: SharedMessage) -> Bool {
         guard !message.isQueued, message.messageID > 0, hasSession, let connectedAt = unstamped.connectedAt else {
             return message.isQueued
         }
         return message.arrival <= connectedAt.advanced(by: settings.simultaneousArrivalSkew)
     }
 
-    private mutating func noteMatch(_ message: SharedMessage<Payload>, arrivalAtOwner: MonotonicInstant) {
+    private mutating func noteMatch(_ message: SharedMessage, arrivalAtOwner: MonotonicInstant) {
         let skew = settings.simultaneousArrivalSkew
         // The owner may have read a message from just before the connection a little later.
         guard let settled = unstamped.connectedAt?.advanced(by: skew) else { return }
@@ -65,7 +65,7 @@ extension SharedFeed {
     mutating func applyReport(_ report: Report) {
         let isFromAbsence = unstamped.connectedAt.map { report.arrival <= $0 } ?? false
         unstamped.absenceReports? += 1
-        var memory = StandbyMemory<Payload>()
+        var memory = StandbyMemory()
         swap(&memory, &self.unstamped.memory)
         let found = memory.removeFirst(report) { message in
             // Messages from an earlier connection may still be in memory.
@@ -117,7 +117,7 @@ extension SharedFeed {
         }
     }
 
-    private func reportRule(for message: SharedMessage<Payload>) -> ReportRule {
+    private func reportRule(for message: SharedMessage) -> ReportRule {
         var rule = ReportRule()
         guard !isFromQueue(message) else { return rule }
         let simultaneity = Duration.zero - settings.simultaneousArrivalSkew

@@ -32,7 +32,7 @@ extension SharedFeed {
         peers[index].pausedUntil = now.advanced(by: settings.activationDelay)
     }
 
-    mutating func report(now: MonotonicInstant, _ out: inout [SharedFeedDirective<Payload>]) {
+    mutating func report(now: MonotonicInstant, _ out: inout [SharedFeedDirective]) {
         for index in peers.indices where peers[index].pausedUntil.map({ $0 <= now }) ?? false {
             peers[index].pausedUntil = nil
         }
@@ -66,7 +66,7 @@ extension SharedFeed {
         !peer.isAnswered && open.allSatisfy { $0.id.rawValue >= peer.handOverEnd }
     }
 
-    private mutating func send(_ index: Int, now: MonotonicInstant, _ out: inout [SharedFeedDirective<Payload>]) {
+    private mutating func send(_ index: Int, now: MonotonicInstant, _ out: inout [SharedFeedDirective]) {
         let peer = peers[index]
         let answers = isAnswerComplete(peer)
         // Sent before the answer is complete.
@@ -101,7 +101,7 @@ extension SharedFeed {
     // MARK: Receiving
 
     mutating func receive(
-        _ bytes: [UInt8], from node: NodeID, now: MonotonicInstant, _ out: inout [SharedFeedDirective<Payload>]
+        _ bytes: [UInt8], from node: NodeID, now: MonotonicInstant, _ out: inout [SharedFeedDirective]
     ) {
         guard let frame = ReportFrame(bytes) else {
             counts.malformed += 1
@@ -154,7 +154,7 @@ extension SharedFeed {
         let range = frame.first..<frame.first + UInt64(reports.count)
         guard let index = unstamped.forwardedReports.firstIndex(where: { $0.reporter == frame.reporter }) else {
             unstamped.forwardedReports.append(
-                Guesses<Payload>.ForwardedReports(reporter: frame.reporter, range: range, reports: reports))
+                Guesses.ForwardedReports(reporter: frame.reporter, range: range, reports: reports))
             return reports
         }
         // Sorted by the time of the last report.

@@ -5,7 +5,7 @@ import Model
 /// Remembered messages that this gateway processes after all.
 extension SharedFeed {
     /// Processes the remembered messages that belong to this gateway by now.
-    mutating func review(_ out: inout [SharedFeedDirective<Payload>]) {
+    mutating func review(_ out: inout [SharedFeedDirective]) {
         needsReview = false
         ownersRevision += 1
         guard unstamped.memory.count > 0 else { return }
@@ -15,7 +15,7 @@ extension SharedFeed {
     }
 
     /// Processes messages that nobody has reported for a long time: their owner never received them, or hangs.
-    mutating func expire(now: MonotonicInstant, _ out: inout [SharedFeedDirective<Payload>]) {
+    mutating func expire(now: MonotonicInstant, _ out: inout [SharedFeedDirective]) {
         guard let oldest = unstamped.memory.oldest, oldest.arrival.advanced(by: settings.takeoverAge) <= now,
             unstamped.nextExpiry.map({ $0 <= now }) ?? true
         else { return }
@@ -52,7 +52,7 @@ extension SharedFeed {
 
     /// Processes the messages of owners whose reports are overdue, as no other gateway may have them. The latest
     /// messages of the other owners are about to be reported.
-    mutating func processOverdue(now: MonotonicInstant, _ out: inout [SharedFeedDirective<Payload>]) {
+    mutating func processOverdue(now: MonotonicInstant, _ out: inout [SharedFeedDirective]) {
         // A gateway that has just returned may only lack the reports.
         guard isConfirmed else { return }
         var overdue: Set<NodeID?> = []
@@ -66,16 +66,16 @@ extension SharedFeed {
     }
 
     mutating func claimFromStandby(
-        _ choose: (Self, SharedMessage<Payload>) -> StandbyMemory<Payload>.Choice
-    ) -> [SharedMessage<Payload>] {
-        var memory = StandbyMemory<Payload>()
+        _ choose: (Self, SharedMessage) -> StandbyMemory.Choice
+    ) -> [SharedMessage] {
+        var memory = StandbyMemory()
         swap(&memory, &self.unstamped.memory)
         defer { swap(&memory, &self.unstamped.memory) }
         return memory.removeOldest { choose(self, $0) }
     }
 
     private mutating func accept(
-        _ messages: [SharedMessage<Payload>], _ out: inout [SharedFeedDirective<Payload>]
+        _ messages: [SharedMessage], _ out: inout [SharedFeedDirective]
     ) {
         var rest = messages[...]
         while !rest.isEmpty {

@@ -5,7 +5,7 @@ import Model
 /// Whether this gateway processes a message without a stamp. It may have to, although another one owns the topic.
 extension SharedFeed {
     /// Decides about a message that has just arrived.
-    func verdict(_ message: SharedMessage<Payload>) -> Verdict {
+    func verdict(_ message: SharedMessage) -> Verdict {
         let verdict = verdict(message.route, message.topic)
         guard verdict == .standBy, !unstamped.seen.contains(message) else { return verdict }
         if isConfirmed { return mayBeUnread(message) ? .process : .standBy }
@@ -18,7 +18,7 @@ extension SharedFeed {
 
     /// `true` if this gateway only listens, but is about to own the topic of a message with QoS 1. The present owner
     /// may decide about the message after that change, and stand by. One of the two must leave it unacknowledged.
-    func isAboutToOwn(_ message: SharedMessage<Payload>) -> Bool {
+    func isAboutToOwn(_ message: SharedMessage) -> Bool {
         guard case .joining = phase, message.messageID > 0, let steppedAt, isCaughtUp(now: steppedAt) else {
             return false
         }
@@ -27,13 +27,13 @@ extension SharedFeed {
     }
 
     /// `true` if the message is from this gateway's absence, and perhaps no other gateway has it.
-    private func mayBeUnread(_ message: SharedMessage<Payload>) -> Bool {
+    private func mayBeUnread(_ message: SharedMessage) -> Bool {
         isFromQueue(message) && !isBackedByPeers && !wasReadByPeer(message.route) && !isKeptForBetterRank(message)
     }
 
     /// `true` if the broker has kept the message for a peer that ranks before this gateway, too. After a power cut of
     /// the whole site, each gateway has all messages in its queue.
-    private func isKeptForBetterRank(_ message: SharedMessage<Payload>) -> Bool {
+    private func isKeptForBetterRank(_ message: SharedMessage) -> Bool {
         // If gateways died one after the other, that peer may have acknowledged the message for one that is dead by
         // now.
         guard !unstamped.isRememberedByPeers else { return false }

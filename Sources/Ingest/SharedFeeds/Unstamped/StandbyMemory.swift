@@ -2,9 +2,9 @@
 import Environment
 
 /// Messages that another gateway should process, in order of arrival; bounded.
-struct StandbyMemory<Payload: Sendable>: Sendable {
+struct StandbyMemory: Sendable {
     /// Emptied in any order. Empty slots are removed when they are more than half.
-    private var slots: [SharedMessage<Payload>?] = []
+    private var slots: [SharedMessage?] = []
     /// Number of the first slot. Numbers are never used again.
     private var base = 0
     /// Index of the first slot that may be filled.
@@ -14,15 +14,15 @@ struct StandbyMemory<Payload: Sendable>: Sendable {
     private(set) var count = 0
     private(set) var bytes = 0
 
-    var oldest: SharedMessage<Payload>? { head < slots.count ? slots[head] : nil }
+    var oldest: SharedMessage? { head < slots.count ? slots[head] : nil }
 
-    var newestFirst: some Sequence<SharedMessage<Payload>> { slots[head...].reversed().lazy.compactMap { $0 } }
+    var newestFirst: some Sequence<SharedMessage> { slots[head...].reversed().lazy.compactMap { $0 } }
 
     /// `true` if messages may have been removed lately to make room.
     var isFull: Bool { count >= SharedFeedLimits.messages / 8 * 7 || bytes >= SharedFeedLimits.bytes / 8 * 7 }
 
     /// - Returns: Number of older messages that were removed to make room.
-    mutating func append(_ message: SharedMessage<Payload>) -> Int {
+    mutating func append(_ message: SharedMessage) -> Int {
         places[message.key, default: []].append(base + slots.count)
         slots.append(message)
         count += 1
@@ -38,9 +38,7 @@ struct StandbyMemory<Payload: Sendable>: Sendable {
     }
 
     /// Removes the oldest message with the content of the report for which `isMatch` returns `true`.
-    mutating func removeFirst(_ report: Report, where isMatch: (SharedMessage<Payload>) -> Bool) -> SharedMessage<
-        Payload
-    >? {
+    mutating func removeFirst(_ report: Report, where isMatch: (SharedMessage) -> Bool) -> SharedMessage? {
         for number in places[report.key] ?? [] {
             guard let message = slots[number - base], isMatch(message) else { continue }
             empty(number - base)
@@ -54,8 +52,8 @@ struct StandbyMemory<Payload: Sendable>: Sendable {
     enum Choice { case leave, take, stop }
 
     /// Removes messages, oldest first, until `choose` stops it.
-    mutating func removeOldest(_ choose: (SharedMessage<Payload>) -> Choice) -> [SharedMessage<Payload>] {
-        var taken: [SharedMessage<Payload>] = []
+    mutating func removeOldest(_ choose: (SharedMessage) -> Choice) -> [SharedMessage] {
+        var taken: [SharedMessage] = []
         var index = head
         search: while index < slots.count {
             defer { index += 1 }

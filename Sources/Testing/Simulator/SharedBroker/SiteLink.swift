@@ -33,7 +33,7 @@ final class SiteLink {
         let copies: Range<Int>
     }
 
-    var broker: SharedBroker<Claim>
+    var broker: SharedBroker
     var routes: [BrokerRoute] = []
     var router = TopicRouter(routes: [], roster: DeviceRegistry())
     var classifier = MessageClassifier(clientID: "", receiveMaximum: 4096)
@@ -59,11 +59,11 @@ final class SiteLink {
     /// Number of the batch. Events of earlier ones are void.
     var batchNumber = 0
     /// The claims of a closed batch while their owners are unknown.
-    var undecided: [SharedMessage<Claim>]?
+    var undecided: [SharedMessage]?
     /// The batch is closed, so the socket is not read.
     var isBusy = false
     var commit: Commit?
-    var toTake: [(batch: BatchID, messages: [SharedMessage<Claim>])] = []
+    var toTake: [(batch: BatchID, messages: [SharedMessage])] = []
     var takeover: Commit?
     var wakesAt: MonotonicInstant?
     var wakeNumber = 0
@@ -75,7 +75,7 @@ final class SiteLink {
     /// The members that it last heard to be present.
     var present: [NodeID] = []
 
-    init(_ broker: SharedBroker<Claim>, startedAt: Int64) {
+    init(_ broker: SharedBroker, startedAt: Int64) {
         self.startedAt = startedAt
         self.broker = broker
     }

@@ -26,7 +26,7 @@ extension World {
         guard !link.awaitsPeers else { return link.broker.noteWait(now: now(gateway)) }
         link.usesStamps = hasStamps && link.broker.usesStamps == true
         let stored = findStored(link, of: gateway, site)
-        var claims: [SharedMessage<SiteLink.Claim>] = []
+        var claims: [SharedMessage] = []
         for (place, inbound) in link.batch.enumerated() {
             let number = inbound.delivery.message
             let packetID = inbound.delivery.packetID
@@ -89,15 +89,15 @@ extension World {
         else { return }
         link.undecided = nil
         traceLine(
-            "gateway \(gateway.index) admits \(zip(claims, decisions).map { "#\($0.payload.message) \($1)\($0.isQueued ? " queued" : "")" })"
+            "gateway \(gateway.index) admits \(zip(claims, decisions).map { "#\($0.claim.message) \($1)\($0.isQueued ? " queued" : "")" })"
         )
-        let own = zip(claims, decisions).filter { $1 == .process }.map(\.0.payload)
+        let own = zip(claims, decisions).filter { $1 == .process }.map(\.0.claim)
         link.deadbands.add(own.map(\.device), now: now(gateway))
         for (claim, decision) in zip(claims, decisions) where decision != .process && !has(.privateDeadband) {
-            link.deadbands.leaveToPeer(site.messages[claim.payload.message], for: claim.payload.device)
+            link.deadbands.leaveToPeer(site.messages[claim.claim.message], for: claim.claim.device)
         }
-        if link.usesStamps { link.admitted.formUnion(claims.filter { $0.stamp != nil }.map(\.payload.message)) }
-        let age = Microseconds((time - site.messages[claims[0].payload.message].publishedAt) / 1000)
+        if link.usesStamps { link.admitted.formUnion(claims.filter { $0.stamp != nil }.map(\.claim.message)) }
+        let age = Microseconds((time - site.messages[claims[0].claim.message].publishedAt) / 1000)
         let oldest = gateway.clock.isTrusted ? gateway.clock.timestamp(time, jitter: 0).earlier(by: age).wall : nil
         step(.batch(oldest: oldest, hasBacklog: claims.contains { $0.isQueued }), link, of: gateway)
         guard gateway.process?.site === link else { return }
@@ -119,7 +119,7 @@ extension World {
         guard gateway.process?.site === link, link.takeover == nil, !link.toTake.isEmpty, gateway.leaving == nil
         else { return }
         let (batch, messages) = link.toTake.removeFirst()
-        let claims = link.broker.dequeue(batch, messages, now: now(gateway)).map(\.payload)
+        let claims = link.broker.dequeue(batch, messages, now: now(gateway)).map(\.claim)
         traceLine("gateway \(gateway.index) takes over \(claims.map { "#\($0.message)" })")
         submit(claims, marks: claims.map { _ in nil }, batch: batch, isTakeover: true, of: gateway, site) {
             link.takeover = $0
@@ -206,4 +206,8 @@ extension World {
 
 extension SiteMessage {
     var hash: UInt64 { "\(topic) \(content)".stableHash }
+}
+
+extension SharedMessage {
+    fileprivate var claim: SiteLink.Claim { payload(as: SiteLink.Claim.self) }
 }

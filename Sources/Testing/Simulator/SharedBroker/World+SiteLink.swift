@@ -14,7 +14,7 @@ extension World {
         guard let site, let saved = gateway.withCore({ $0.savedStamps(of: SharedSite.name) }) else { return }
         let view = gateway.withCore { $0.brokerView } ?? nil
         let location = siteLocation(for: gateway)
-        let broker = SharedBroker<SiteLink.Claim>(
+        let broker = SharedBroker(
             location: location, node: view?.own ?? NodeID(high: 0, low: 0), reporter: site.random.next(),
             isShared: view != nil,
             saved: tamper(saved))

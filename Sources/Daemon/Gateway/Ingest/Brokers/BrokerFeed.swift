@@ -257,15 +257,16 @@ actor BrokerFeed {
     }
 
     /// Processes messages that another gateway should have processed.
-    func takeOver(_ taken: BatchID, _ messages: [SharedReader.Shared]) async {
+    func takeOver(_ taken: BatchID, _ messages: [SharedMessage]) async {
         begin()
         defer { end() }
         var work = BatchWork(messages: messages.count)
         // A reload may have removed the route, but the message has arrived when it existed.
         let now: Microseconds = clock.timestamp.uptime
-        let series = messages.contains { !$0.payload.readers.isEmpty } ? await twins.seriesInUse() : nil
-        for (index, message) in messages.enumerated() {
-            add(message.payload, at: index, takenOverAt: now, series: series, &work)
+        let claims: [Claim] = messages.map { $0.payload(as: Claim.self) }
+        let series = claims.contains { !$0.readers.isEmpty } ? await twins.seriesInUse() : nil
+        for (index, claim) in claims.enumerated() {
+            add(claim, at: index, takenOverAt: now, series: series, &work)
         }
         await decode(&work)
         let entries = work.entries(of: reader.key) { _ in nil }
@@ -327,8 +328,8 @@ actor BrokerFeed {
     private func share(_ claims: [Claim], usesStamps: Bool, _ work: inout BatchWork) async -> Share {
         // Retained messages are no readings. Each gateway rejects and counts its own.
         let offered = claims.indices.filter { index in
-            let inbound = claims[index].inbound
-            return !inbound.message.isRetained && (sharesGuesses || usesStamps && inbound.stamp != nil)
+            !claims[index].inbound.message.isRetained
+                && (sharesGuesses || usesStamps && claims[index].inbound.stamp != nil)
         }
         guard !offered.isEmpty else { return Share(claims: claims) }
         let admission = await reader.admit(
@@ -401,7 +402,8 @@ actor BrokerFeed {
     /// The indexes of messages that seem to be stored already. Stamps need no such guess.
     private func findStored(_ batch: LinkBatch, usesStamps: Bool) async -> Set<Int> {
         var suspects = StoredMessages()
-        for (place, inbound) in batch.messages.enumerated() where !usesStamps || inbound.stamp == nil {
+        for place in batch.messages.indices where !usesStamps || batch.messages[place].stamp == nil {
+            let inbound: InboundMessage = batch.messages[place]
             suspects.add(
                 at: place, messageID: inbound.messageID, qos: inbound.qos, isRedelivery: inbound.isRedelivery,
                 isQueued: inbound.isQueued, hasRestartedID: inbound.hasRestartedID,
@@ -442,10 +444,12 @@ actor BrokerFeed {
 
     /// - Parameter others: The indexes of messages that other gateways process. They get no marks here.
     private func commit(_ work: BatchWork, _ batch: LinkBatch, leaving others: Set<Int>, usesStamps: Bool) async {
-        let marks: [(id: UInt16, hash: UInt64)?] = batch.messages.enumerated().map { index, inbound in
+        let marks: [(id: UInt16, hash: UInt64)?] = batch.messages.indices.map { index in
             // QoS 0 has no acknowledgements, and so no redeliveries.
-            guard inbound.qos > 0, !others.contains(index), !usesStamps || inbound.stamp == nil else { return nil }
-            return (inbound.messageID, inbound.message.deliveryHash)
+            guard !usesStamps || batch.messages[index].stamp == nil, batch.messages[index].qos > 0,
+                !others.contains(index)
+            else { return nil }
+            return (batch.messages[index].messageID, batch.messages[index].message.deliveryHash)
         }
         await gateway.commit { [broker = session, name = reader.key] core in
             let session = core.session(of: broker)

@@ -27,7 +27,7 @@ struct Claim: Sendable {
     var mark: StampMark? { inbound.stamp?.stamp.mark(onRoute: route.id.rawValue) }
 
     /// - Parameter isCompared: `false` saves the hashes, which only other gateways need.
-    func shared(isCompared: Bool, usesStamps: Bool) -> SharedMessage<Claim> {
+    func shared(isCompared: Bool, usesStamps: Bool) -> SharedMessage {
         let message = inbound.message
         let stamp = inbound.stamp?.stamp
         return SharedMessage(

@@ -12,8 +12,7 @@ import TOMLConfiguration
 
 /// The shell of ``SharedBroker``. Each broker has one, also if no other gateway may read it.
 actor SharedReader {
-    typealias Shared = SharedMessage<Claim>
-    typealias Takeover = @Sendable (BatchID, [Shared]) async -> Void
+    typealias Takeover = @Sendable (BatchID, [SharedMessage]) async -> Void
 
     nonisolated let id: BrokerID
     /// See ``BrokerKeys``.
@@ -22,7 +21,7 @@ actor SharedReader {
     nonisolated let node: NodeID
     nonisolated let isShared: Bool
     nonisolated let gate = AcknowledgementGate()
-    private var broker: SharedBroker<Claim>
+    private var broker: SharedBroker
     private let gateway: GatewayActor
     private let clock: any Environment.Clock
     private let locate: @Sendable ([String]) -> BrokerLocation
@@ -32,7 +31,7 @@ actor SharedReader {
     private var waiting: [CheckedContinuation<Void, Never>] = []
     private var takeover: Takeover?
     private var logLostSession: @Sendable () -> Void = {}
-    private var toTake: [(id: BatchID, messages: [Shared])] = []
+    private var toTake: [(id: BatchID, messages: [SharedMessage])] = []
     private var taking: Task<Void, Never>?
     /// Events for the core, in order.
     private var outgoing: [GatewayEvent] = []
@@ -134,7 +133,7 @@ actor SharedReader {
     }
 
     /// Returns once the feed has decided which gateway processes each message.
-    func admit(_ messages: [Shared], usesStamps: Bool) async -> (decisions: [SharedDecision], taken: BatchID?) {
+    func admit(_ messages: [SharedMessage], usesStamps: Bool) async -> (decisions: [SharedDecision], taken: BatchID?) {
         // The connection on which the messages arrived must be known first.
         applyLinkEvents()
         while true {
@@ -144,7 +143,9 @@ actor SharedReader {
                 for (message, decision) in zip(messages, admission.decisions) where decision == .standBy {
                     // Only the list of devices shows these, and each returns with its next message.
                     if elsewhere.count >= 2 * Limits.devices { elsewhere = [:] }
-                    if let device = message.payload.device { elsewhere[device] = (message.route, message.topic) }
+                    if let device = message.payload(as: Claim.self).device {
+                        elsewhere[device] = (message.route, message.topic)
+                    }
                 }
                 return admission
             }
@@ -264,7 +265,7 @@ actor SharedReader {
         }
     }
 
-    private func nextToTake() -> (id: BatchID, messages: [Shared])? {
+    private func nextToTake() -> (id: BatchID, messages: [SharedMessage])? {
         guard !toTake.isEmpty else {
             taking = nil
             return nil
