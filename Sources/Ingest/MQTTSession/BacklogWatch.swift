@@ -25,6 +25,8 @@ struct BacklogWatch: Sendable {
     /// The time of the last acknowledgement, until the next message with QoS 1 arrives.
     private var acknowledgedAt: MonotonicInstant?
 
+    var isOpen: Bool { end != nil }
+
     /// `away`: time since the gateway last read messages of this broker. Reading the queue takes less time than that,
     /// or no gateway would ever catch up.
     mutating func connected(sessionPresent: Bool, away: Duration?, now: MonotonicInstant) {

@@ -109,6 +109,9 @@ package struct MessageClassifier: Sendable {
     /// `true` while the library's debug log is needed.
     package var needsLog: Bool { watch.needsLog }
 
+    /// `true` until the broker's queue is known to be empty.
+    package var mayHaveBacklog: Bool { backlog.isOpen }
+
     /// Reads a line of the debug log. Other lines are ignored.
     package mutating func note(line: some Sequence<UInt8>) { watch.note(line: line) }
 

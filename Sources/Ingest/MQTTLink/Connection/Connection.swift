@@ -147,6 +147,10 @@ final class Connection {
         _ = covey_set_tcp_option(socket, TCP_CORK, isHeld ? 1 : 0)
     }
 
+    /// Makes TCP acknowledge the next segment at once. A broker with Nagle's algorithm sends no further one until then,
+    /// and Linux would wait 40 ms after each write.
+    func acknowledgeSegmentsAtOnce() { _ = covey_set_tcp_option(socket, TCP_QUICKACK, 1) }
+
     /// Makes the broker end the connection. The packets that it has sent can still be read.
     func shutDownWriting() {
         _ = shutdown(socket, Int32(SHUT_WR))

@@ -110,6 +110,12 @@ package struct BatchPolicy: Sendable {
     /// The open batch has waited in the socket since `moment`, which counts against its window.
     package mutating func backdate(to moment: MonotonicInstant) { first = min(first, moment) }
 
+    /// Until when further messages may stay unread; `nil` if the batch is full, or their times may show a limit.
+    var latestRead: MonotonicInstant? {
+        guard (1..<countLimit).contains(count), bytes < byteLimit / 2, inFlightEstimator.isIdle else { return nil }
+        return first.advanced(by: window)
+    }
+
     /// The next step for the open batch.
     package func decision(now: MonotonicInstant) -> Decision {
         guard count > 0 else { return .idle }

@@ -44,6 +44,9 @@ struct InFlightEstimator: Sendable {
     private var pauseLength = 0
     private var nextTrial = MonotonicInstant(nanoseconds: .min)
 
+    /// `true` if no limit is known, and no answer of the sender is awaited.
+    var isIdle: Bool { limit == nil && experiment == nil }
+
     func isTrialDue(now: MonotonicInstant) -> Bool { now >= nextTrial }
 
     /// Messages arrived although the known limit was reached and nothing was acknowledged.

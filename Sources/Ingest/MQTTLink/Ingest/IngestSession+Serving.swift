@@ -51,6 +51,12 @@ extension IngestSession {
                 try drain(connection)
                 if policy.count > 0 { policy.backdate(to: pausedAt) }
             }
+            if let end: MonotonicInstant = pause.takeEnd(), mayPause, let latest = policy.latestRead, now < latest {
+                _ = thread.wait(socket: -1, read: false, write: false, until: min(end, latest))
+                try drain(connection)
+                try tick(connection)
+                continue
+            }
             let deadline: MonotonicInstant
             switch policy.decision(now: now) {
             case .idle: deadline = now.advanced(by: .seconds(1))
@@ -67,6 +73,9 @@ extension IngestSession {
             try tick(connection)
         }
     }
+
+    /// Only stamps say when a message has arrived. A backlog is recognized by the times of its reads.
+    private var mayPause: Bool { hasSeenStamp && batch.hasStamps && !classifier.mayHaveBacklog }
 
     private func begin(isRenewal: Bool) throws(LinkEnd) -> Connection {
         guard let connection, let answer = connection.connectAck else {
@@ -194,6 +203,7 @@ extension IngestSession {
         policy.arrived(
             acknowledgeable: newAcknowledgeable, others: new - newAcknowledgeable, bytes: batch.bytes - policy.bytes,
             now: now)
+        pause.record(new, room: hasReadAll ? policy.room : 0, now: now)
         lastMessageAt = now
         if !classifier.needsLog { connection?.listenToLog(false) }
         guard isSilent else { return }
@@ -255,6 +265,7 @@ extension IngestSession {
         let moreWaited = connection.hasMoreToAcknowledge(sawOthers: sawOthers)
         hasReadAll = !moreWaited
         try flush(connection, within: settings.keepAlive)
+        connection.acknowledgeSegmentsAtOnce()
         let now = monotonicNow()
         policy.acknowledged(moreWaited: moreWaited, roundTrip: connection.roundTrip, now: now)
         classifier.acknowledged(now: now)
@@ -265,12 +276,12 @@ extension IngestSession {
 
     /// Delivers the batch and begins a new one. Returns when the messages are durable.
     func store(reason: CloseReason) throws(LinkEnd) {
-        let closed = exchange(&batch, with: OpenBatch())
+        var closed = exchange(&batch, with: OpenBatch())
         let count = closed.messages.count
         link.update { $0.waiting = count }
         defer { link.update { $0.waiting = 0 } }
         for message in closed.messages where message.qos > 0 { classifier.handedOver(messageID: message.messageID) }
-        guard try deliver(LinkBatch(messages: verified(closed), reason: reason)) else {
+        guard try deliver(LinkBatch(messages: verified(&closed), reason: reason)) else {
             link.update { $0.abandonedBatches += 1 }
             throw .failure(
                 LinkFailure(

@@ -5,7 +5,7 @@ import Model
 
 extension IngestSession {
     /// Returns the messages of a closed batch with their genuine stamps.
-    func verified(_ batch: OpenBatch) -> [InboundMessage] {
+    func verified(_ batch: inout OpenBatch) -> [InboundMessage] {
         // A broker retains stamped messages also after it has lost its plugin.
         let hasLiveStamp: Bool = batch.messages.contains { $0.claimedStamp != nil && !$0.message.isRetained }
         let isTelling = !hasLiveStamp && !hasSeenStamp && batch.messages.contains { !$0.message.isRetained }
@@ -13,7 +13,7 @@ extension IngestSession {
         guard batch.hasStamps else { return batch.messages }
         verifier.prepare(settings, on: thread)
         if let time = verifier.lostSince.take() { link.events(.queueLost(since: time)) }
-        var messages = batch.messages
+        var messages = batch.takeMessages()
         if verifier.verify(&messages) > 0 {
             hasSeenStamp = true
             report(.verified)

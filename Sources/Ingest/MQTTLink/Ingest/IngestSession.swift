@@ -12,6 +12,7 @@ final class IngestSession: ConnectionOwner {
     let thread: LinkThread
     let settings: BrokerSettings
     var policy: BatchPolicy
+    var pause: ReadPause = ReadPause()
     var classifier: MessageClassifier
     /// End of the last connection; `nil` before the first one.
     var connectionEnded: MonotonicInstant?

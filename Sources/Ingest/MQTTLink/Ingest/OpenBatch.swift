@@ -1,4 +1,5 @@
 import Devices
+import Model
 
 /// The messages that a link has read and not yet delivered.
 struct OpenBatch {
@@ -24,6 +25,9 @@ struct OpenBatch {
         for inbound in later.messages { append(inbound) }
         redeliveries += later.redeliveries
     }
+
+    /// Lets the caller change them without a copy.
+    mutating func takeMessages() -> [InboundMessage] { exchange(&messages, with: []) }
 
     /// Leaves the messages with QoS 1 to the broker, which sends them again on the next connection.
     mutating func removeAcknowledgeable() {

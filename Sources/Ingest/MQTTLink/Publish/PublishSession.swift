@@ -10,6 +10,10 @@ import Uploads
 
 /// The part of a ``PublishLink`` that runs on its thread. All members belong to this thread.
 final class PublishSession: ConnectionOwner {
+    /// After so many messages the link pauses. Otherwise a near broker would wake it with each acknowledgement.
+    private static let burstSize: Int = 16
+    private static let burstPause: Duration = .milliseconds(1)
+
     private let link: PublishLink
     private let thread: LinkThread
     private let settings: BrokerSettings
@@ -116,6 +120,11 @@ final class PublishSession: ConnectionOwner {
             if isPresenceDue { publishPresence(connection) }
             let queued: Int = pump(connection)
             if connection.wantsWrite { try connection.write(joiningPackets: queued > 1) }
+            if queued >= Self.burstSize {
+                _ = thread.wait(
+                    socket: -1, read: false, write: false, until: monotonicNow().advanced(by: Self.burstPause))
+                continue
+            }
             let tickedAt = lastTick
             try turn(connection, until: monotonicNow().advanced(by: .seconds(1)))
             if lastTick != tickedAt { try checkProgress(connection) }
