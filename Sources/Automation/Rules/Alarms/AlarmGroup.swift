@@ -107,16 +107,18 @@ struct AlarmGroup: Sendable {
             if isCurrent { alarms[place].confirm(reading, by: rule, step) }
             return
         }
-        let key: AlarmKey = alarms[place].key
         // The value of a condition may come later in the same message, so a rule with conditions waits for the tick.
         let decidesNow: Bool = step.decides(alarms[place]) && !rule.hasConditions
         // A verdict for the time of an old reading would end the silence that has followed that reading.
         let precedesSilence: Bool =
             alarms[place].evidence.isRecalled(reading, now: step.now)
             && alarms[place].announcedState(under: rule, step) == .silent
-        let mayBeMissed: Bool = !decidesNow && step.index.alarm(key) == nil
+        let mayBeMissed: Bool = !decidesNow && !step.facts.index.isActive(alarms[place].key)
         alarms[place].evidence.observe(reading, by: rule, mayBeMissed: mayBeMissed, step)
-        if decidesNow { evaluate(place, at: precedesSilence ? step.now : reading.time, &announcer, &step) }
+        guard decidesNow, let due: Duration = Self.deadline(of: &alarms[place], by: rule, announcer, step),
+            due <= max(step.now, reading.time)
+        else { return }
+        evaluate(place, at: precedesSilence ? step.now : reading.time, &announcer, &step)
     }
 
     // MARK: Time
@@ -150,7 +152,7 @@ struct AlarmGroup: Sendable {
     private static func deadline(of alarm: inout Alarm, by rule: AlarmRule, _ announcer: AlarmAnnouncer, _ step: Step)
         -> Duration?
     {
-        let isActive: Bool = step.facts.index.alarm(alarm.key) != nil || announcer.isStored(alarm.metric)
+        let isActive: Bool = step.facts.index.isActive(alarm.key) || announcer.isStored(alarm.metric)
         return isActive ? step.now : alarm.evidence.deadline(silence: rule.silence, hold: rule.hold, now: step.now)
     }
 

@@ -14,6 +14,8 @@ struct FactIndex: Sendable {
     private(set) var events: [Item<AlarmEvent>] = []
     /// The notifications that wait for their delivery.
     private(set) var pending: [Item<SiteNotification>] = []
+    /// `false` if none of them is the copy for a fallback.
+    private(set) var mayHaveFallbackCopies: Bool = false
     /// The records of ``LastNotifications``.
     private(set) var sent: [Item<SiteNotification>] = []
     /// The notifier of each message that counts for a budget.
@@ -63,6 +65,8 @@ struct FactIndex: Sendable {
 
     func alarm(_ key: AlarmKey) -> ActiveAlarm? { alarmPlaces[key].map { alarms[$0].content } }
 
+    func isActive(_ key: AlarmKey) -> Bool { alarmPlaces[key] != nil }
+
     func mark(_ kind: AlarmMark.Kind, of key: AlarmKey) -> FactSet.Entry? {
         marks[key]?.last { $0.content == kind }?.entry
     }
@@ -91,7 +95,9 @@ struct FactIndex: Sendable {
         case .mark(let mark): marks[mark.key, default: []].append((entry, mark.kind))
         case .silence(let pattern, let length): silences.append((entry, (pattern, length)))
         case .event(let event): events.append((entry, event))
-        case .notification(let notification): pending.append((entry, notification))
+        case .notification(let notification):
+            pending.append((entry, notification))
+            if notification.isFallbackCopy { mayHaveFallbackCopies = true }
         case .sent(let notification):
             sent.append((entry, notification))
             deliveryRecords.append((entry, notification.notifier))
@@ -111,6 +117,34 @@ struct FactIndex: Sendable {
         case .relay(let state): relays.append((entry, state))
         case .record(let record): if record.kind != .address { records.append((entry, record)) }
         }
+    }
+
+    /// Returns the waiting notification with this id; `nil` if there is none.
+    func notification(_ id: FactSet.EntryID) -> SiteNotification? {
+        pending[Self.places(of: id, in: pending)].first?.content
+    }
+
+    /// Removes what a delivery or the passing of time removes. Returns `false` for any other entry, as only a new index
+    /// shows what that has hidden.
+    mutating func remove(_ entry: FactSet.Entry) -> Bool {
+        func remove<Content>(from list: inout [Item<Content>]) {
+            list.removeSubrange(Self.places(of: entry.id, in: list))
+        }
+        switch entry.content {
+        case .notification: remove(from: &pending)
+        case .event: remove(from: &events)
+        case .sent, .budgetUse, .unconfirmed:
+            remove(from: &sent)
+            remove(from: &budgetUses)
+            remove(from: &unconfirmed)
+            remove(from: &deliveryRecords)
+        default: return false
+        }
+        return true
+    }
+
+    private static func places<Content>(of id: FactSet.EntryID, in list: [Item<Content>]) -> Range<Int> {
+        list.partitioningIndex { $0.entry.id >= id }..<list.partitioningIndex { $0.entry.id > id }
     }
 
     /// Hides an alarm that has ended, until the index is made anew.

@@ -5,6 +5,9 @@ import Model
 ///
 /// Invariant: between two steps, no removal waits.
 struct FactReplica: Sendable {
+    /// More removals than these are cheaper in one pass.
+    private static let fewRemovals: Int = 8
+
     private(set) var set = FactSet()
     private(set) var index: FactIndex
     private let gateway: String
@@ -18,7 +21,8 @@ struct FactReplica: Sendable {
     private var firstSeen: [FactSet.EntryID: Duration] = [:]
     /// The ages that entries had at their arrival, as far as peers or the last run have said.
     private var agesAtArrival: [FactSet.EntryID: Duration] = [:]
-    private var stampedRevision: UInt64?
+    /// The entries that have come or gone since the last call of ``stampEntries(now:)``.
+    private var unstamped: [FactSet.EntryID] = []
 
     init(of gateway: String) {
         self.gateway = gateway
@@ -77,6 +81,7 @@ struct FactReplica: Sendable {
     mutating func add(_ entry: FactSet.Entry) {
         set.add(entry)
         index.add(entry)
+        unstamped.append(entry.id)
         markChanged()
     }
 
@@ -98,14 +103,26 @@ struct FactReplica: Sendable {
 
     mutating func commit() {
         guard !isCommitted else { return }
-        set.remove { [removed, endedAlarms] entry in
-            if removed.contains(entry.id) { return true }
-            guard let key = entry.content.alarmKey, let end = endedAlarms[key] else { return false }
-            return entry.id < end
+        var isIndexed: Bool = endedAlarms.isEmpty && removed.count <= Self.fewRemovals
+        if isIndexed {
+            for entry in removed.compactMap(set.entry) {
+                isIndexed = index.remove(entry) && isIndexed
+                set.remove(entry.id)
+                unstamped.append(entry.id)
+            }
+        } else {
+            var gone: [FactSet.EntryID] = []
+            set.remove { [removed, endedAlarms] entry in
+                let end: FactSet.EntryID? = entry.content.alarmKey.flatMap { endedAlarms[$0] }
+                guard removed.contains(entry.id) || end.map({ entry.id < $0 }) == true else { return false }
+                gone.append(entry.id)
+                return true
+            }
+            unstamped += gone
         }
         removed = []
         endedAlarms = [:]
-        index = FactIndex(set, gateway: gateway)
+        if !isIndexed { index = FactIndex(set, gateway: gateway) }
         markChanged()
     }
 
@@ -121,15 +138,19 @@ struct FactReplica: Sendable {
         set.merge(other)
         guard set.entries != before else { return }
         revision += 1
+        unstamped += before.map(\.id) + set.entries.map(\.id)
         index = FactIndex(set, gateway: gateway)
     }
 
     /// Notes the arrival of the entries that are new.
     mutating func stampEntries(now: Duration) {
-        guard stampedRevision != revision else { return }
-        stampedRevision = revision
-        firstSeen = Dictionary(set.entries.map { ($0.id, firstSeen[$0.id] ?? now) }) { first, _ in first }
-        agesAtArrival = agesAtArrival.filter { firstSeen[$0.key] != nil }
+        for id in exchange(&unstamped, with: []) {
+            if set.entry(id) == nil {
+                (firstSeen[id], agesAtArrival[id]) = (nil, nil)
+            } else if firstSeen[id] == nil {
+                firstSeen[id] = now
+            }
+        }
     }
 
     private mutating func markChanged() {

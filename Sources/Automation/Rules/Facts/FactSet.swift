@@ -21,7 +21,7 @@ package struct FactSet: Hashable, Sendable {
         package var description: String { String(origin, radix: 36) + "-" + String(clock, radix: 36) }
     }
 
-    enum Content: Hashable, Sendable {
+    indirect enum Content: Hashable, Sendable {
         case alarm(ActiveAlarm)
         case mark(AlarmMark)
         case silence(pattern: String, length: Duration)
@@ -76,6 +76,14 @@ package struct FactSet: Hashable, Sendable {
         entries.append(entry)
         seen.removeAll { $0.origin == entry.id.origin }
         seen.append(entry.id)
+    }
+
+    func entry(_ id: EntryID) -> Entry? { entries[places(of: id)].first }
+
+    mutating func remove(_ id: EntryID) { entries.removeSubrange(places(of: id)) }
+
+    private func places(of id: EntryID) -> Range<Int> {
+        entries.partitioningIndex { $0.id >= id }..<entries.partitioningIndex { $0.id > id }
     }
 
     mutating func remove(where isGone: (Entry) -> Bool) { entries.removeAll(where: isGone) }

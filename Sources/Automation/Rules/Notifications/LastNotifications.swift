@@ -38,9 +38,7 @@ struct LastNotifications: Sendable {
 
     /// Records an attempt before it begins, as the message may arrive although the attempt fails.
     mutating func recordSending(_ ids: [FactSet.EntryID], _ step: inout Step) {
-        let wanted: Set<FactSet.EntryID> = Set(ids)
-        let notifications: [SiteNotification] = step.index.pending.filter { wanted.contains($0.entry.id) }.map(
-            \.content)
+        let notifications: [SiteNotification] = Set(ids).sorted().compactMap(step.index.notification)
         guard let notifier: DutyID = notifications.first?.notifier else { return }
         let attempt = Attempt(ids: ids, notifications: notifications, peers: step.duties.presentPeers)
         let former: Attempt? = attempts.updateValue(attempt, forKey: notifier)
@@ -63,7 +61,8 @@ struct LastNotifications: Sendable {
             $0.entry.id.origin == step.run && attempt.notifications.contains(where: $0.content.concernsSame)
         }
         let records: [SiteNotification] = Self.records(of: attempt.notifications)
-        let waiting: [SiteNotification] = step.index.pending.filter {
+        let isOfFaults: Bool = records.contains { !$0.faults.isEmpty }
+        let waiting: [SiteNotification] = (isOfFaults ? step.index.pending : []).filter {
             $0.content.notifier == notifier && !ids.contains($0.entry.id)
         }.map(\.content)
         let announced: Set<IncidentID> = Set((records + waiting).filter(\.saysActive).flatMap(\.faults).map(\.incident))

@@ -87,36 +87,3 @@ struct DigestHints: Hashable, Sendable {
     /// The number of further silent sensors that the notification stands for.
     var otherSensors: Int = 0
 }
-
-/// A message for one notifier, as the fact set has it.
-struct SiteNotification: Hashable, Sendable {
-    var notifier: DutyID
-    var notifierName: String
-    /// The alarm that it is about; `nil` for history and for faults.
-    var alarm: AlarmKey?
-    var message: NotificationMessage
-    var notes = NotificationNotes()
-    /// The faults that have begun or ended.
-    var faults: [Fault] = []
-
-    /// `true` if it reports a beginning, or reminds of one.
-    var saysActive: Bool { message.state == .active }
-    var isReminder: Bool { message.activeSince != nil }
-    /// `true` for the copy that a fallback notifier sends if its primary does not.
-    var isFallbackCopy: Bool { message.fallbackFor != nil }
-
-    /// `true` for the beginning or end of a silence that may share a message with those of other sensors.
-    var isJoinableSilence: Bool { notes.digest.gatherTime != nil && !notes.digest.isFlapping }
-
-    /// Returns `true` if both go to one notifier, and have an alarm or a fault in common.
-    func concernsSame(as other: SiteNotification) -> Bool {
-        guard notifier == other.notifier else { return false }
-        if alarm != nil, alarm == other.alarm { return true }
-        return faults.contains { other.faults.contains(where: $0.isSame) }
-    }
-
-    /// Returns `true` if the other is a copy or a record of this notification, for the same notifier.
-    func isSameDelivery(as other: SiteNotification) -> Bool {
-        notifier == other.notifier && message.id == other.message.id
-    }
-}

@@ -85,7 +85,8 @@ struct NotificationQueue {
         }
 
         fileprivate var urgency: Urgency {
-            current.first.map { Urgency(ofActive: $0.content) } ?? .past
+            let item: Item? = subject == .faults ? current.first : last.content.saysActive ? last : nil
+            return item.map { Urgency(ofActive: $0.content) } ?? .past
         }
     }
 
@@ -131,14 +132,17 @@ struct NotificationQueue {
     ) {
         let policy = rules.notifier(notifier)?.policy ?? NotifierPolicy()
         var all: [Topic] = []
-        var places: [Topic.Subject: Int] = [:]
+        var places: [Topic.Subject: Int] = Dictionary(minimumCapacity: index.pending.count)
         for item in index.pending where item.content.notifier == notifier && !Outbox.isOvertaken(item, index) {
             let subject = Topic.Subject(item.content)
-            if places[subject] == nil {
-                places[subject] = all.count
-                all.append(Topic(subject: subject, items: []))
+            let waiting: Item = (item.entry.id, item.content, age(item.entry))
+            let place: Int = places[subject] ?? all.count
+            if place < all.count {
+                all[place].items.append(waiting)
+            } else {
+                places[subject] = place
+                all.append(Topic(subject: subject, items: [waiting]))
             }
-            all[places[subject] ?? 0].items.append((item.entry.id, item.content, age(item.entry)))
         }
         self.policy = policy
         self.rules = rules
@@ -197,20 +201,22 @@ struct NotificationQueue {
 
     /// `true` if a change of an alarm waits that is only minutes old.
     var hasRecentAlarm: Bool {
-        topics.filter(isWithinBudget).flatMap(\.topic.items).contains {
-            $0.content.alarm != nil && !$0.content.isReminder && $0.age < Self.recentTime
+        topics.contains { topic, urgency in
+            isWithinBudget(topic, urgency)
+                && topic.items.contains {
+                    $0.content.alarm != nil && !$0.content.isReminder && $0.age < Self.recentTime
+                }
         }
     }
 
     /// The message to deliver next; `nil` if none is due.
     var next: Delivery? {
-        let allowed = topics.filter(isWithinBudget)
-        guard let (topic, urgency) = allowed.first else { return nil }
+        guard let (topic, urgency) = topics.first(where: isWithinBudget) else { return nil }
         var items = [topic.first]
         var message: NotificationMessage = topic.first.content.message
         if let zone = policy.readerZone {
             // The topics are sorted, so all that follow a past one are past too.
-            let covered = urgency == .past ? allowed.map(\.topic) : [topic]
+            let covered = urgency == .past ? topics.filter(isWithinBudget).map(\.topic) : [topic]
             let digest = Digest(rules: rules, zone: zone, siteTime: siteTime)
             let together = silences.filter {
                 $0.silentRule == topic.silentRule && $0.last.content.saysActive == topic.last.content.saysActive

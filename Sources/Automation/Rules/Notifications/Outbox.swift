@@ -70,7 +70,7 @@ struct Outbox: Sendable {
     /// Returns `true` if the history has many recent beginnings of the message's alarm. A reminder never flaps.
     private static func isFlapping(_ message: NotificationMessage, _ step: Step) -> Bool {
         guard message.activeSince == nil else { return false }
-        let beginnings: Int = step.index.events.count { entry, event in
+        let beginnings: Int = step.index.events.suffix(AlarmHandling.historyLimit).count { entry, event in
             let isSameAlarm: Bool = event.alarm == message.alarm && event.series == message.series
             return isSameAlarm && event.isBeginning && step.age(of: entry) < flappingTime
         }
@@ -83,6 +83,7 @@ struct Outbox: Sendable {
     static func recordDelivered(_ notifications: [SiteNotification], _ step: inout Step) {
         guard let first: SiteNotification = notifications.first else { return }
         if step.rules.notifier(first.notifier)?.policy.budget != nil { step.add(.budgetUse(notifier: first.notifier)) }
+        guard step.index.mayHaveFallbackCopies else { return }
         let ids: Set<String?> = Set(notifications.map(\.message.id))
         let copies = step.index.pending.filter { _, copy in
             guard copy.message.fallbackFor == first.notifierName, ids.contains(copy.message.id) else { return false }
@@ -99,7 +100,7 @@ struct Outbox: Sendable {
     /// parts of a partition meet again. Within one part, the notifications about an alarm are sent in their order.
     static func isOvertaken(_ item: FactIndex.Item<SiteNotification>, _ index: FactIndex) -> Bool {
         guard let key: AlarmKey = item.content.alarm, item.content.saysActive, item.entry.isTimeTrusted,
-            index.alarm(key) == nil
+            !index.sent.isEmpty, index.alarm(key) == nil
         else { return false }
         return index.sent.contains { entry, sent in
             let isEndByPeer: Bool = !sent.saysActive && entry.author != item.entry.author

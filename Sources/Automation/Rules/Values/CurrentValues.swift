@@ -60,6 +60,9 @@ struct CurrentValues: Sendable {
             return undated.time > current.time ? undated : current
         }
 
+        /// That of ``newest``, without a copy of its value.
+        var source: SiteSeries? { confirmation?.source ?? dated?.source ?? undated?.source }
+
         /// The observations that a peer needs to have the same current value.
         var forPeers: [Observation] { [dated, confirmation].compactMap(\.self) }
 
@@ -115,6 +118,9 @@ struct CurrentValues: Sendable {
     var firstValuesDueAt: Duration = .zero
     var traits: @Sendable (SiteSeries) -> SeriesTraits = { _ in SeriesTraits() }
     var silences: DeviceSilences = DeviceSilences()
+
+    /// Increases with all that may put a value in doubt, which an ordinary reading does not.
+    private(set) var doubtRevision: UInt64 = 0
 
     var count: Int { entries.count }
 
@@ -192,11 +198,11 @@ struct CurrentValues: Sendable {
 
     /// - Parameter name: `DEVICE/METRIC` of the observation.
     mutating func observe(_ observation: Observation, named name: String) {
-        if entries[name] == nil {
+        if !entries.keys.contains(name) {
             guard entries.count < Limits.series else { return }
             names[observation.series.device, default: []].append(name)
         }
-        Self.update(&entries[name, default: []], with: observation)
+        if Self.update(&entries[name, default: []], with: observation) { doubtRevision += 1 }
     }
 
     mutating func reject(_ source: SiteSeries, at time: Duration) { change(source) { $0.health.reject(at: time) } }
@@ -287,6 +293,7 @@ struct CurrentValues: Sendable {
         let name = source.series.description
         guard let place = self[name].firstIndex(where: { $0.newest?.source.board == source.board }) else { return }
         body(&entries[name, default: []][place])
+        doubtRevision += 1
     }
 
     /// Gives the series that have no board to the one that `board` returns, as a gateway without a site names none.
@@ -310,16 +317,19 @@ struct CurrentValues: Sendable {
             let kept = boards.filter { $0.newest.map { isKept($0.source) } == true }
             return kept.isEmpty ? nil : kept
         }
+        doubtRevision += 1
         names = names.mapValues { [entries] in $0.filter { entries[$0] != nil } }
     }
 
-    private static func update(_ boards: inout [Entry], with observation: Observation) {
-        if let place = boards.firstIndex(where: { $0.newest?.source.board == observation.source.board }) {
-            boards[place].observe(observation)
-        } else if boards.count < boardLimit {
-            boards.append(Entry())
-            boards[boards.count - 1].observe(observation)
-        }
+    /// Returns `true` if the value may be in doubt afterwards.
+    private static func update(_ boards: inout [Entry], with observation: Observation) -> Bool {
+        let board: String? = observation.source.board
+        let place: Int = boards.indices.first { boards[$0].source?.board == board } ?? boards.count
+        guard place < boardLimit else { return false }
+        if place == boards.count { boards.append(Entry()) }
+        boards[place].observe(observation)
+        return observation.kind == .undated || !observation.isUsable
+            || boards[place].lostAt(after: observation.time) != nil
     }
 }
 

@@ -24,13 +24,25 @@ struct SensorQuestions: Sendable {
     private var needs: [Need] = []
     /// The number of series that patterns were compared with; `nil` after a change of the rules.
     private var knownSeries: Int?
+    /// The places of the needs that time alone can make due. A pattern may add thousands of others.
+    private var watched: [Int] = []
+    /// The ``CurrentValues/doubtRevision`` for which those were found.
+    private var watchedRevision: UInt64?
 
     mutating func noteNewRules() { knownSeries = nil }
 
     mutating func tick(_ values: CurrentValues, _ step: inout Step) {
         if exchange(&knownSeries, with: values.count) != values.count { findNeeds(values, step) }
         let now: Duration = step.now
-        for (place, need) in needs.enumerated() {
+        if exchange(&watchedRevision, with: values.doubtRevision) != values.doubtRevision {
+            watched = Array(needs.indices)
+        }
+        watched = watched.filter { place in
+            !needs[place].declaredAges.isEmpty
+                || values.doubt(about: values[needs[place].name].first, neededAt: now) != nil
+        }
+        for place in watched {
+            let need: Need = needs[place]
             let entry: CurrentValues.Entry? = values[need.name].first
             let halfAge: Duration? = need.declaredAges.map { values.maximumAge(of: need.name, declared: $0) / 2 }.min()
             let expiry: Duration? = entry?.current.flatMap { value in halfAge.map { value.time + $0 } }
@@ -92,6 +104,7 @@ struct SensorQuestions: Sendable {
             for name in names { add(name, of: nil, alarms: [alarm.duty]) }
         }
         needs = found.values.sorted { $0.name < $1.name }
+        watchedRevision = nil
     }
 }
 

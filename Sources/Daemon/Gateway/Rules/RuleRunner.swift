@@ -81,7 +81,7 @@ actor RuleRunner {
         let context = site.surroundings.context
         outbox = RuleOutbox(core: context.core) { context.configuration.storage.commitWindow }
         ticks = Changes(
-            of: [changes, site.duties.changes, context.sharedCatalogue.changes, context.publishers.changes],
+            of: [site.duties.changes, context.sharedCatalogue.changes, context.publishers.changes],
             clock: context.clock)
         engine = RuleEngine(name: site.surroundings.gateway, run: .random(in: .min ... .max), saved: nil)
     }
