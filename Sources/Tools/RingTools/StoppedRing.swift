@@ -92,25 +92,28 @@ package struct StoppedRing {
             if limit > QueryResult.newestReadings {
                 printMessage("only the newest \(QueryResult.newestReadings) readings are returned")
             }
-            let result = perform(
-                request, from: request.since, newestFirst: true, limit: min(limit, QueryResult.newestReadings))
+            let result = perform(request, after: nil, newestFirst: true, limit: min(limit, QueryResult.newestReadings))
             for reading in result.readings.reversed() { try line(json(reading)) }
             return report(result)
         }
-        var pager = QueryPager(from: request.since)
-        while !pager.isDone {
-            let result = perform(request, from: pager.from, newestFirst: false, limit: pager.limit)
-            for reading in pager.accept(result) { try line(json(reading)) }
+        var position: QueryPlace?
+        repeat {
+            let result = perform(request, after: position, newestFirst: false, limit: QueryPlan.largePage)
+            for reading in result.readings { try line(json(reading)) }
             report(result)
-        }
+            position = result.end
+        } while position != nil
     }
 
-    private func perform(_ request: QueryRequest, from: UnixTime?, newestFirst: Bool, limit: Int) -> QueryResult {
-        ring.queryPlan(from: from, to: request.until, newestFirst: newestFirst, limit: limit, copies: withCopies)
-            .perform(on: disk) { found in
-                series.note(found)
-                return request.globs.isEmpty || request.globs.contains { $0.matches(found) }
-            }
+    private func perform(_ request: QueryRequest, after: QueryPlace?, newestFirst: Bool, limit: Int) -> QueryResult {
+        let (from, to) = (request.since, request.until)
+        return ring.queryPlan(
+            from: from, to: to, newestFirst: newestFirst, limit: limit, after: after, copies: withCopies
+        )
+        .perform(on: disk) { found in
+            series.note(found)
+            return request.globs.isEmpty || request.globs.contains { $0.matches(found) }
+        }
     }
 
     private func report(_ result: QueryResult) {

@@ -43,6 +43,25 @@ struct QueryScopeTests {
         return (found, most)
     }
 
+    @Test(arguments: [false, true], 1...3 as ClosedRange<UInt64>)
+    func `batches that overlap in time come in the order of a plain sort`(newestFirst: Bool, seed: UInt64) throws {
+        var random = SeededRandom(seed: seed)
+        let rig = try Rig(segments: 12)
+        var stored: [(time: Int64, number: Double)] = []
+        for logger in 0..<40 {
+            let times = (0..<30).map { _ in Int64.random(in: 1..<500, using: &random) * 1000 }
+            let batch = times.enumerated().map { (time: $1, number: Double(stored.count + $0)) }
+            try rig.append(batch.map { reading("d\(logger)", .number($0.number), at: $0.time) })
+            rig.commitAll(maintain: logger < 20)
+            stored += batch
+        }
+        let expected = stored.sorted { newestFirst ? $0 > $1 : $0 < $1 }.map { Value.number($0.number) }
+        for limit in [3, 100, 1199, 1200, 5000] {
+            let found = try paged(rig, newestFirst: newestFirst, limit: limit, blocks: .max).found
+            #expect(found.map(\.stored.reading.value) == expected)
+        }
+    }
+
     @Test(arguments: [false, true], [1, 3, 1000])
     func `pages of few blocks contain the same readings as a single result, in both directions`(
         newestFirst: Bool, blocks: Int

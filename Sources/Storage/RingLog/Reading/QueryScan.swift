@@ -4,7 +4,7 @@ package import Model
 
 /// Performs a ``QueryPlan`` in steps of bounded work: it reads, decodes and filters.
 ///
-/// It holds little more than twice the plan's limit of readings, and one block.
+/// It holds half as many readings again as the plan's limit, and one block.
 package struct QueryScan {
     /// A step ends with the block that brings it to so many readings, or after so many blocks, as each is a read.
     private static let stepReadings: UInt64 = 65_536
@@ -14,8 +14,8 @@ package struct QueryScan {
     private var reader: SegmentReader
     private var rest: ArraySlice<QueryPlan.Candidate>
     private var result: QueryResult
-    /// The number of readings in the result when it was last sorted.
-    private var sorted: Int = 0
+    /// The place of the last reading when the result was last full and sorted. No later reading can belong to it.
+    private var cutoff: QueryPlace?
 
     /// - Parameter found: Readings of blocks that were excluded from the plan.
     package init(_ plan: QueryPlan, on disk: any Disk, found: [TimedReading] = []) {
@@ -50,11 +50,8 @@ package struct QueryScan {
     /// Returns `nil` if no further block can change the result.
     private mutating func nextCandidate() -> QueryPlan.Candidate? {
         guard let candidate = rest.popFirst() else { return nil }
-        if result.readings.count >= plan.limit, result.readings.count != sorted {
-            trim()
-            sorted = plan.limit
-        }
-        guard result.readings.count == plan.limit, candidate.isTrusted, isBeyond(candidate) else { return candidate }
+        if cutoff == nil, result.readings.count >= plan.limit { trim() }
+        guard candidate.isTrusted, isBeyond(candidate) else { return candidate }
         result.isTruncated = true
         return nil
     }
@@ -65,12 +62,15 @@ package struct QueryScan {
                 of: candidate.log, candidate.first, candidate.end, at: candidate.place, where: matches)
             for case (let offset, let reading?) in found {
                 let time = plan.clocks.time(of: reading.timestamp)
-                guard plan.includes(QueryPlace(time: time.time, log: candidate.log, offset: Offset(offset))) else {
+                let place = QueryPlace(time: time.time, log: candidate.log, offset: Offset(offset))
+                guard plan.includes(place) else { continue }
+                if let cutoff, cutoff.precedes(before: place, newestFirst: plan.newestFirst) {
+                    result.isTruncated = true
                     continue
                 }
                 let stored = StoredReading(log: candidate.log, offset: Offset(offset), reading: reading)
                 result.readings.append(TimedReading(stored: stored, time: time.time, isTrusted: time.isTrusted))
-                if result.readings.count >= 2 * plan.limit + 1024 { trim() }
+                if result.readings.count - plan.limit > plan.limit / 2 { trim() }
             }
         } catch {
             switch error {
@@ -95,23 +95,32 @@ package struct QueryScan {
         return result
     }
 
-    /// `true` if no reading of `candidate` can belong to the result, which must be full and sorted.
+    /// `true` if no reading of `candidate` can belong to the result.
     private func isBeyond(_ candidate: QueryPlan.Candidate) -> Bool {
-        guard let last = result.readings.last else { return false }
-        return plan.newestFirst ? candidate.latest < last.time : candidate.earliest > last.time
+        guard let cutoff else { return false }
+        return plan.newestFirst ? candidate.latest < cutoff.time : candidate.earliest > cutoff.time
     }
 
     private mutating func trim() {
-        let newestFirst = plan.newestFirst
-        result.readings.sort { left, right in
-            let (one, other) = newestFirst ? (right, left) : (left, right)
-            if one.time != other.time { return one.time < other.time }
-            if one.stored.log != other.stored.log { return one.stored.log < other.stored.log }
-            return one.stored.offset < other.stored.offset
-        }
-        if result.readings.count > plan.limit {
-            result.readings.removeLast(result.readings.count - plan.limit)
-            result.isTruncated = true
+        result.readings.sortByPlace(newestFirst: plan.newestFirst)
+        guard result.readings.count >= plan.limit else { return }
+        if result.readings.count > plan.limit { result.isTruncated = true }
+        result.readings.removeLast(result.readings.count - plan.limit)
+        cutoff = result.readings.last?.place
+    }
+}
+
+extension [TimedReading] {
+    /// Sorts plain keys, and then moves each reading once, as readings are large and have references.
+    fileprivate mutating func sortByPlace(newestFirst: Bool) {
+        var keys: [(place: QueryPlace, index: Int)] = indices.map { (self[$0].place, $0) }
+        keys.sort { $0.place.precedes(before: $1.place, newestFirst: newestFirst) }
+        for start in indices {
+            var target: Int = start
+            while case let source = exchange(&keys[target].index, with: target), source != start {
+                swapAt(target, source)
+                target = source
+            }
         }
     }
 }

@@ -5,9 +5,9 @@ extension RingLog {
     /// A query for readings from `from` up to, but not including, `to`, in all logs that this ring created, and with
     /// `copies` in all others too. At most `limit` readings: the newest with `newestFirst`, else the oldest.
     package func queryPlan(
-        from: UnixTime?, to: UnixTime?, newestFirst: Bool, limit: Int, copies: Bool = false
+        from: UnixTime?, to: UnixTime?, newestFirst: Bool, limit: Int, after: QueryPlace? = nil, copies: Bool = false
     ) -> QueryPlan {
-        queryPlan(from: from, to: to, newestFirst: newestFirst, limit: limit) { log in
+        queryPlan(from: from, to: to, newestFirst: newestFirst, limit: limit, after: after) { log in
             copies || indexes[log]?.origin == .own ? .all : .nothing
         }
     }
