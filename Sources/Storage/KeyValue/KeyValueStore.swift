@@ -52,6 +52,9 @@ package protocol KeyValueStore: Sendable {
     /// `nil` if the key has no value.
     func get(_ key: String, in space: KeySpace) async throws(KeyValueError) -> [UInt8]?
 
+    /// The values of many keys, for one change of threads.
+    func get(_ keys: [String], in space: KeySpace) async throws(KeyValueError) -> [[UInt8]?]
+
     /// The first `limit` entries whose key begins with `prefix` and comes after `after`, sorted by the bytes of the
     /// keys. For the next page, pass the last key as `after`.
     func scan(
@@ -63,6 +66,14 @@ package protocol KeyValueStore: Sendable {
 
     /// Closes the store. May be called twice.
     func close() async
+}
+
+extension KeyValueStore {
+    package func get(_ keys: [String], in space: KeySpace) async throws(KeyValueError) -> [[UInt8]?] {
+        var values: [[UInt8]?] = []
+        for key in keys { values.append(try await get(key, in: space)) }
+        return values
+    }
 }
 
 /// Limits of a store, each with its reason.

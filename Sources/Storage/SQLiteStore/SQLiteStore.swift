@@ -130,6 +130,14 @@ package actor SQLiteStore: KeyValueStore {
     // MARK: KeyValueStore
 
     package func get(_ key: String, in space: KeySpace) async throws(KeyValueError) -> [UInt8]? {
+        try value(of: key, in: space)
+    }
+
+    package func get(_ keys: [String], in space: KeySpace) async throws(KeyValueError) -> [[UInt8]?] {
+        try keys.map { key throws(KeyValueError) in try value(of: key, in: space) }
+    }
+
+    private func value(of key: String, in space: KeySpace) throws(KeyValueError) -> [UInt8]? {
         try KeyValueLimits.check(key: key)
         let key = EntryKey(space, key)
         return try perform { (database) throws(KeyValueError) in

@@ -112,6 +112,23 @@ private final class RandomSite {
         }
     }
 
+    /// `first` makes the second query go through the cursors of the series.
+    func checkThatPlainAggregatesAgree() async throws {
+        var random = random
+        let from = Int64.random(in: 0...time, using: &random)
+        let to = from + .random(in: 1..<8 * day, using: &random)
+        let every = ["25min", "1h", "100min", "1d"][.random(in: 0..<4, using: &random)]
+        var answers: [[String]] = []
+        for list in ["mean,min,max,count", "mean,min,max,count,first"] {
+            let rows = try await board.rows(SummarizingBoard.query(every, list, from: from, to: to, now: time + hour))
+            answers.append(
+                rows.map {
+                    "\(Self.name($0)) \(Aggregate.usual.map($0.value)) \($0.count) \($0.storer) \($0.isApproximate)"
+                })
+        }
+        #expect(answers[0].count == answers[1].count && zip(answers[0], answers[1]).first(where: !=) == nil)
+    }
+
     private static func name(_ row: WindowRow) -> String { "\(row.window.lowerBound.rawValue) \(row.identity.series)" }
 
     private func fromReadings(_ query: WindowQuery) -> [WindowRow] {
@@ -153,6 +170,7 @@ private final class RandomSite {
         for round in 0..<90 {
             try await site.happen()
             if round % 3 == 2 { try await site.compare() }
+            if round % 3 == 0 { try await site.checkThatPlainAggregatesAgree() }
             if round % 15 == 14 { try await site.checkThatHoursAddUp() }
         }
         #expect(site.hasEvicted && site.exactRows > 1000)

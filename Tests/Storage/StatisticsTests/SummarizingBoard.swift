@@ -43,6 +43,7 @@ final class SummarizingBoard {
     private final class Archive: ReadingArchive, HourSource {
         let state: Mutex<(ring: RingLog, disk: SimulatedDisk, hours: HourStore?)>
         let damage = Mutex<[HourStore.DamagedChunk]>([])
+        let plans = Atomic<Int>(0)
         let index = HistoryIndex(NoIndex())
 
         init(_ ring: RingLog, _ disk: SimulatedDisk) { state = Mutex((ring, disk, nil)) }
@@ -51,7 +52,8 @@ final class SummarizingBoard {
         var snapshot: (hours: HourStore, saves: Int)? { state.withLock { $0.hours.map { ($0, 0) } } }
 
         func plan(_ times: Range<UnixTime>, offsets: [LogID: OffsetRanges]?) -> QueryPlan {
-            state.withLock { state in
+            plans.add(1, ordering: .relaxed)
+            return state.withLock { state in
                 state.ring.queryPlan(from: times.lowerBound, to: times.upperBound, newestFirst: false, limit: .max) {
                     log in
                     offsets.map { .only($0[log]?.ranges ?? []) } ?? .all
@@ -67,6 +69,8 @@ final class SummarizingBoard {
     var catalogue = Catalogue(gateway: "north")
     var summarizer: Summarizer
     private(set) var notes: [String] = []
+    /// Those of the last query.
+    private(set) var pages = 0
     private let archive: Archive
     private var options = RingOptions()
     private var random = SeededRandom(seed: 1)
@@ -187,6 +191,7 @@ final class SummarizingBoard {
             hours: archive,
             context: SeriesMeaning.longestHoldOfChanges, readingsPerPage: pageReadings)
         var rows: [WindowRow] = []
+        archive.plans.store(0, ordering: .relaxed)
         while true {
             switch try await reader.step() {
             case .working: break
@@ -194,6 +199,7 @@ final class SummarizingBoard {
             case .needsPeers: reader.add(ofPeers: nil)
             case .done:
                 notes = reader.notes
+                pages = archive.plans.load(ordering: .relaxed)
                 return rows
             }
         }

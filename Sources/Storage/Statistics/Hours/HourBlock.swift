@@ -185,17 +185,32 @@ enum HourBlock {
 
     // MARK: Reading
 
+    /// Returns the hours that have rows, ascending.
+    static func hours(in bytes: [UInt8]) throws -> [Int64] {
+        guard !bytes.isEmpty else { return [] }
+        var reader = ByteReader(bytes)
+        let count: Int = try head(from: &reader).count
+        return try IntegerColumn.read(count, from: &reader)
+    }
+
+    private static func head(from reader: inout ByteReader) throws -> (count: Int, scale: Scale, storers: [NodeID]) {
+        let count = try reader.count(limit: Int(hours), "rows")
+        let scale = Scale(decimals: try reader.byte())
+        let storers = try reader.list(limit: count, "storers") { try $0.node() }
+        guard count > 0 else { throw FormatError.invalid("rows") }
+        return (count, scale, storers)
+    }
+
     /// Appends the rows of these hours.
     ///
     /// - Parameter block: Its number, which is its first hour divided by ``hours``.
     static func decode(_ bytes: [UInt8], block: Int64, hours wanted: Range<Int64>, into rows: inout [Summary]) throws {
         guard !bytes.isEmpty else { return }
         var reader = ByteReader(bytes)
-        let count = try reader.count(limit: Int(hours), "rows")
-        let scale = Scale(decimals: try reader.byte())
-        let storers = try reader.list(limit: count, "storers") { try $0.node() }
-        guard count > 0 else { throw FormatError.invalid("rows") }
-        let table = try Column.allCases.flatMap { _ in try IntegerColumn.read(count, from: &reader) }
+        let (count, scale, storers) = try head(from: &reader)
+        var table: [Int64] = []
+        table.reserveCapacity(count * Column.allCases.count)
+        for _ in Column.allCases { table += try IntegerColumn.read(count, from: &reader) }
         let levelCounts = table[(Column.levels.rawValue * count)...].prefix(count)
         guard levelCounts.allSatisfy((0...Int64(levelLimit)).contains) else { throw FormatError.invalid("levels") }
         // An empty column is written like one with a zero.
@@ -219,11 +234,17 @@ enum HourBlock {
             func cell(_ column: Column) -> Int64 { table[column.rawValue * count + index] }
             guard cell(.hour) >= nextHour, cell(.hour) < (block + 1) * hours else { throw FormatError.invalid("hour") }
             nextHour = cell(.hour) + 1
+            guard cell(.hour) < wanted.upperBound else { return }
+            defer { firstLevel += Int(cell(.levels)) }
+            // The exceptions of an earlier row must be read, as they have no length.
+            let hasExceptions: Bool =
+                Marks(rawValue: cell(.marks)).contains(.irregular) || Recipe(packed: cell(.recipe)).keepsDirection
+            guard cell(.hour) >= wanted.lowerBound || hasExceptions else { continue }
             // The row is completed in its place, as it is large.
             let place = rows.count
             rows.append(try row(cell, scale, storers))
             if cell(.levels) > 0 { rows[place].levels = Levels(levels[firstLevel..<firstLevel + Int(cell(.levels))]) }
-            firstLevel += Int(cell(.levels))
+            guard hasExceptions else { continue }
             try readExceptions(of: &rows[place], Marks(rawValue: cell(.marks)), from: &reader)
             if !wanted.contains(cell(.hour)) { rows.removeLast() }
         }

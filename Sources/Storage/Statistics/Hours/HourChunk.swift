@@ -83,6 +83,14 @@ struct HourChunk: Sendable {
         }
     }
 
+    /// Returns the first hour from this one on that has a row.
+    func nextHour(from hour: Int64) throws -> Int64? {
+        for (number, bytes) in zip((period * Self.blockCount)..., blocks) where (number + 1) * HourBlock.hours > hour {
+            if let next: Int64 = try HourBlock.hours(in: bytes).first(where: { $0 >= hour }) { return next }
+        }
+        return nil
+    }
+
     /// Without the blocks that have none of these hours.
     func keeping(_ hours: Range<Int64>) -> HourChunk {
         var part = self
@@ -104,18 +112,23 @@ struct HourChunk: Sendable {
     /// Replaces the rows of their hours.
     mutating func update(with rows: [Summary]) throws {
         for (number, new) in Dictionary(grouping: rows, by: { $0.hour.flooredDivision(by: HourBlock.hours) }) {
-            let old = try self.rows(in: number * HourBlock.hours..<(number + 1) * HourBlock.hours)
-            blocks[Int(number - period * Self.blockCount)] = HourBlock.encode(old.replacing(new))
+            var all = try self.rows(in: number * HourBlock.hours..<(number + 1) * HourBlock.hours)
+            all.replace(with: new)
+            blocks[Int(number - period * Self.blockCount)] = HourBlock.encode(all)
         }
     }
 }
 
 extension [Summary] {
-    /// Ascending by hour.
-    func replacing(_ new: [Summary]) -> [Summary] {
-        guard !new.isEmpty else { return self }
+    /// Each new row replaces that of its hour. The rows stay ascending.
+    mutating func replace(with new: [Summary]) {
+        guard !new.isEmpty else { return }
+        let isContinued: Bool =
+            (isEmpty || self[count - 1].hour < new[0].hour)
+            && new.indices.dropFirst().allSatisfy { new[$0 - 1].start < new[$0].start }
+        guard !isContinued else { return append(contentsOf: new) }
         let hours = Set(new.map(\.hour))
-        return (filter { !hours.contains($0.hour) } + new).sorted { $0.start < $1.start }
+        self = (filter { !hours.contains($0.hour) } + new).sorted { $0.start < $1.start }
     }
 
     /// Equal on gateways whose rows are equally good.

@@ -20,6 +20,11 @@ package struct HourStore: Sendable {
         let period: Int64
     }
 
+    private struct Place: Hashable, Sendable {
+        let series: StoredSeries
+        let period: Int64
+    }
+
     struct Entry: Sendable {
         let digest: UInt64
         let bytes: Int
@@ -60,11 +65,13 @@ package struct HourStore: Sendable {
     /// The size of the stored chunks.
     package private(set) var bytes = 0
     private var oldestStoredPeriod: Int64?
+    /// The values of chunks that ``preload(_:in:)`` has read.
+    private var preloaded: [Place: [UInt8]] = [:]
 
     /// It is empty until ``load()``.
     package init(_ store: any KeyValueStore) { self.store = store }
 
-    package var series: [StoredSeries] { Array(Set(directory.keys).union(unsaved.keys)) }
+    package var series: [StoredSeries] { Array(directory.keys) + unsaved.keys.filter { directory[$0] == nil } }
     package var hasUnsaved: Bool {
         unsavedRows > 0 || unsavedReadings > 0 || !unsavedRecipes.isEmpty || hasUnsavedLosses
     }
@@ -100,20 +107,45 @@ package struct HourStore: Sendable {
     }
 
     func packed(_ series: StoredSeries, in hours: Range<Int64>) async throws -> PackedHours {
-        let entries = (directory[series] ?? [:]).filter { hours.overlaps($0 * HourChunk.hours..<$1.lastHour + 1) }
         var chunks: [HourChunk] = []
-        for period in entries.keys.sorted() {
+        for period in storedPeriods(of: series, in: hours) {
             chunks.append(try await chunk(of: series, period: period).keeping(hours))
         }
-        return PackedHours(
-            series: series, hours: hours, chunks: chunks, unsaved: unsaved[series]?.rows(in: hours) ?? [])
+        return PackedHours(series: series, hours: hours, chunks: chunks, unsaved: unsaved[series])
     }
 
-    /// The start of the first period with rows that ends after this hour.
-    func nextPeriodStart(of series: StoredSeries, from hour: Int64) -> Int64? {
-        let period = HourChunk.period(of: hour)
-        let next = directory[series]?[period] != nil ? period : periods(of: series).first { $0 >= period }
-        return next.map { $0 * HourChunk.hours }
+    /// Ascending.
+    private func storedPeriods(of series: StoredSeries, in hours: Range<Int64>) -> [Int64] {
+        (directory[series] ?? [:]).compactMap { hours.overlaps($0 * HourChunk.hours..<$1.lastHour + 1) ? $0 : nil }
+            .sorted()
+    }
+
+    /// Reads the chunks of these hours in one call of the store, and keeps them in this snapshot until the next call.
+    /// After a failure each chunk is read by itself, which shows the cause.
+    mutating func preload(_ series: ArraySlice<StoredSeries>, in hours: Range<Int64>) async {
+        let places: [Place] = series.flatMap { each in
+            storedPeriods(of: each, in: hours).map { Place(series: each, period: $0) }
+        }
+        preloaded.removeAll(keepingCapacity: true)
+        guard !places.isEmpty else { return }
+        let values = try? await store.get(places.map { Self.key($0.series, $0.period) }, in: Self.chunks)
+        for (place, value) in zip(places, values ?? []) { preloaded[place] = value }
+    }
+
+    /// Returns a limit before which the series has no row from this hour on, as far as the directory shows; `nil` if it
+    /// has none at all.
+    func earliestHour(of series: StoredSeries, from hour: Int64) -> Int64? {
+        let stored: Int64? = directory[series]?.lazy.filter { $1.lastHour >= hour }.map(\.key).min()
+        if let stored, stored * HourChunk.hours <= hour { return hour }
+        return [stored.map { $0 * HourChunk.hours }, unsaved[series]?.nextHour(from: hour)].compactMap(\.self).min()
+    }
+
+    /// The same, but exact within the period of that hour.
+    func nextHour(of series: StoredSeries, from hour: Int64) async -> Int64? {
+        let period: Int64 = HourChunk.period(of: hour)
+        guard directory[series]?[period]?.lastHour ?? .min >= hour else { return earliestHour(of: series, from: hour) }
+        let stored: Int64 = (try? await chunk(of: series, period: period).nextHour(from: hour)) ?? hour
+        return min(stored, unsaved[series]?.nextHour(from: hour) ?? stored)
     }
 
     /// The last rows before an hour, however old they are.
@@ -143,7 +175,8 @@ package struct HourStore: Sendable {
     /// Without the rows in memory.
     func chunk(of series: StoredSeries, period: Int64) async throws -> HourChunk {
         guard directory[series]?[period] != nil else { return HourChunk(period: period) }
-        let bytes = try await store.get(Self.key(series, period), in: Self.chunks)
+        var bytes: [UInt8]? = preloaded[Place(series: series, period: period)]
+        if bytes == nil { bytes = try await store.get(Self.key(series, period), in: Self.chunks) }
         do { return try HourChunk(bytes ?? [], period: period) } catch {
             throw DamagedChunk(series: series, period: period)
         }

@@ -3,7 +3,7 @@ struct PackedHours: Sendable {
     let series: StoredSeries
     let hours: Range<Int64>
     let chunks: [HourChunk]
-    let unsaved: [Summary]
+    let unsaved: UnsavedHours?
 
     /// Ascending.
     func rows() throws(HourStore.DamagedChunk) -> [Summary] {
@@ -15,6 +15,7 @@ struct PackedHours: Sendable {
                 throw HourStore.DamagedChunk(series: series, period: chunk.period)
             }
         }
-        return rows.replacing(unsaved)
+        if let unsaved { rows.replace(with: unsaved.rows(in: hours)) }
+        return rows
     }
 }

@@ -18,10 +18,18 @@ struct UnsavedHours: Sendable {
     /// Ascending.
     func rows(in hours: Range<Int64>) -> [Summary] {
         var rows: [Summary] = []
+        guard hours.lowerBound <= lastHour else { return rows }
         for (number, bytes) in blocks.sorted(by: { $0.key < $1.key }) where hours.overlaps(Self.hours(of: number)) {
             try? HourBlock.decode(bytes, block: number, hours: hours, into: &rows)
         }
-        return rows.replacing(unpacked.values.filter { hours.contains($0.hour) })
+        rows.replace(with: unpacked.values.filter { hours.contains($0.hour) })
+        return rows
+    }
+
+    /// Returns the first hour from this one on that has a row.
+    func nextHour(from hour: Int64) -> Int64? {
+        let packed: [Int64] = blocks.values.flatMap { (try? HourBlock.hours(in: $0)) ?? [] }
+        return (packed + unpacked.keys).filter { $0 >= hour }.min()
     }
 
     /// Each row replaces that of its hour. Returns the number of hours that had no row.

@@ -20,6 +20,7 @@ package struct RowRemarks: Sendable {
     /// The first unit of each series, and the series that have had another one too.
     private var units: [SeriesIdentity: String?] = [:]
     private var divided: Set<SeriesIdentity> = []
+    private var seen: Set<SeriesIdentity> = []
 
     package init(for query: WindowQuery, zone: TimeZoneRules, catalogue: Catalogue) {
         range = query.range
@@ -29,6 +30,7 @@ package struct RowRemarks: Sendable {
 
     /// Those that earlier rows have not given. They do not name the series.
     package mutating func remarks(on row: WindowRow) -> [String] {
+        guard seen.insert(row.identity).inserted || row.isApproximate || !row.doubts.isEmpty else { return [] }
         var remarks: [String] = []
         let series = row.identity.series
         let name = SeriesIdentity(Series(device: series.device, metric: series.metric), board: row.identity.board)

@@ -5,7 +5,7 @@ package import Model
 /// Decides under which name, and in which unit, the readings of a stored series appear in an answer.
 package struct SeriesLens: Sendable {
     /// The readings of some times belong to one series of the answer.
-    struct Route: Sendable {
+    final class Route: Sendable {
         let times: Range<Int64>
         let target: SeriesDescription
         let conversion: UnitConversion
@@ -14,6 +14,17 @@ package struct SeriesLens: Sendable {
         /// A successor's reading at this time moves to the next millisecond, which is its first. Somebody has read both
         /// meters at the same moment, so the new one counts from this reading.
         let sharedMoment: Int64?
+
+        init(
+            times: Range<Int64>, target: SeriesDescription, conversion: UnitConversion, correctedEnds: [Int64],
+            sharedMoment: Int64?
+        ) {
+            self.times = times
+            self.target = target
+            self.conversion = conversion
+            self.correctedEnds = correctedEnds
+            self.sharedMoment = sharedMoment
+        }
     }
 
     let selection: SeriesSelection
@@ -36,6 +47,18 @@ package struct SeriesLens: Sendable {
     package init(_ selection: SeriesSelection, catalogue: Catalogue) {
         self.selection = selection
         self.catalogue = catalogue
+    }
+
+    /// Adds to ``newestUnits`` the names that it lacks.
+    ///
+    /// - Parameter series: Each with the time of its last reading.
+    package mutating func addNewestUnits(of series: [(time: UnixTime, series: Series)]) {
+        var newest: [Series: (time: UnixTime, series: Series)] = [:]
+        for last in series where last.series.unit != nil {
+            let name = Series(device: last.series.device, metric: last.series.metric)
+            if newest[name].map({ $0 < last }) ?? true { newest[name] = last }
+        }
+        newestUnits.merge(newest.compactMapValues(\.series.unit)) { known, _ in known }
     }
 
     /// Also the predecessors of the selected devices.

@@ -4,11 +4,14 @@ package import Model
 ///
 /// Its input comes page by page, in the order of time. After each page, call ``nextRows()`` until it returns none.
 /// Each series makes its own rows, and the engine merges them.
-package struct WindowEngine: Sendable {
+package struct WindowEngine: RowMaker {
     /// About so many are returned by one call.
     private static let rowsAtOnce = 1024
     /// Rows that wait for later values of a counter. Beyond this number they go with what is known.
     static let waitingLimit = 32_768
+    static let pageRows: Int = waitingLimit / 2
+    /// As many rows again may wait for a counter, and arrays grow by doubling.
+    static let rowBytes: Int = 4 * MemoryLayout<WindowRow>.stride
 
     private let query: WindowQuery
     private var cursors: [SeriesCursor] = []
@@ -22,16 +25,13 @@ package struct WindowEngine: Sendable {
 
     package var seriesCount: Int { cursors.count }
 
-    /// The rows that each of so many series makes as soon as it gets its input, which can then be freed.
-    static func rowsAhead(series: Int) -> Int { min(max(1, waitingLimit / 2 / series), rowsAtOnce) }
-
     /// - Parameter points: In the order of time, and in the unit of the series.
     package mutating func add(_ points: [Point], of series: SeriesDescription) {
         let place = place(of: series)
         cursors[place].enqueue([], points)
     }
 
-    /// Adds all that one of `count` series has before `end`.
+    /// It makes the rows of the page at once, so that the input can be freed.
     mutating func add(
         _ summaries: [Summary], _ points: [Point], of series: SeriesDescription, until end: Int64, among count: Int
     ) {
@@ -47,14 +47,12 @@ package struct WindowEngine: Sendable {
         return cursors.count - 1
     }
 
-    /// Says that all input before `time` was added; all of it if that is `nil`.
     package mutating func endPage(at time: UnixTime?) {
         horizon = time?.rawValue ?? .max
         guard order.count < cursors.count else { return }
         order = cursors.indices.sorted { cursors[$0].description.identity < cursors[$1].description.identity }
     }
 
-    /// Ascending by time, device, metric, gateway and unit. The rows of one window come in one call.
     package mutating func nextRows() -> [WindowRow] {
         var rows: [WindowRow] = []
         while rows.count < Self.rowsAtOnce, let window = firstWindow(), isFinal(window) {

@@ -15,13 +15,14 @@ import Model
 /// | is cut by a correction | has lost the readings | nothing, and is approximate |
 struct WindowPage: Sendable {
     private struct Input: Sendable {
-        let description: SeriesDescription
+        /// The first of those that lead to this series of the answer.
+        let route: SeriesLens.Route
         var parts: [(hours: PackedHours, route: SeriesLens.Route)] = []
         /// The summaries of all parts; `nil` if the page has no room for them.
         var unpacked: [Summary]? = []
         /// The hour of the last summary.
         var lastHour = Int64.min
-        var sources: Set<Series> = []
+        var sources: [Series] = []
         /// Whose readings are read.
         var hours: Set<Int64> = []
         /// Of which that holds for all times.
@@ -40,7 +41,8 @@ struct WindowPage: Sendable {
     private let summarized: [LogID: OffsetRanges]
     /// No summary is kept of earlier times.
     private let firstKept: UnixTime
-    private var inputs: [SeriesIdentity: Input] = [:]
+    private var inputs: [Input] = []
+    private var places: [SeriesIdentity: Int] = [:]
     private var unpackedRows = 0
     /// The last one that was looked up.
     private var window = UnixTime(0)..<UnixTime(0)
@@ -52,7 +54,18 @@ struct WindowPage: Sendable {
         firstKept = hours.map { Hour.times(HourChunk.hours(of: $0.firstPeriod)).lowerBound } ?? UnixTime(.min)
     }
 
-    private var sortedInputs: [(key: SeriesIdentity, value: Input)] { inputs.sorted { $0.key < $1.key } }
+    var seriesCount: Int { inputs.count }
+
+    /// Returns the place of the route's series, which has this source from now on.
+    private mutating func place(of route: SeriesLens.Route, from source: Series) -> Int {
+        let place: Int = places[route.target.identity] ?? inputs.count
+        if place == inputs.count {
+            places[route.target.identity] = place
+            inputs.append(Input(route: route))
+        }
+        if !inputs[place].sources.contains(source) { inputs[place].sources.append(source) }
+        return place
+    }
 
     // MARK: Summaries
 
@@ -61,28 +74,28 @@ struct WindowPage: Sendable {
         var rows = try packed.rows()
         guard let first = rows.first, let end = rows.last?.end else { return }
         let fitting = routes(first.isOfNumbers).filter { $0.times.overlaps(first.start...end + 1) }
-        for (place, route) in fitting.enumerated() {
-            var input = inputs.removeValue(forKey: route.target.identity) ?? Input(description: route.target)
-            input.parts.append((packed, route))
-            input.sources.insert(packed.series.series)
-            input.lastHour = max(input.lastHour, Hour.of(end))
+        for (number, route) in fitting.enumerated() {
+            let place: Int = place(of: route, from: packed.series.series)
+            inputs[place].parts.append((packed, route))
+            inputs[place].lastHour = max(inputs[place].lastHour, Hour.of(end))
             // The last route changes the rows in place.
-            var own = place == fitting.count - 1 ? exchange(&rows, with: []) : rows
-            prepare(&own, for: route, demanding: &input.hours)
+            var own = number == fitting.count - 1 ? exchange(&rows, with: []) : rows
+            var hours: Set<Int64> = exchange(&inputs[place].hours, with: [])
+            prepare(&own, for: route, demanding: &hours)
+            inputs[place].hours = hours
             unpackedRows += own.count
-            input.unpacked = input.unpacked.flatMap { earlier in
+            inputs[place].unpacked = inputs[place].unpacked.flatMap { earlier in
                 guard unpackedRows <= Self.unpackedLimit else { return nil }
                 return earlier.isEmpty ? own : earlier + own
             }
-            inputs[route.target.identity] = input
         }
     }
 
     /// The summaries of a series cannot be read, so all its readings are needed.
     mutating func addUnreadable(_ series: Series, routes: [SeriesLens.Route]) {
         for route in routes {
-            inputs[route.target.identity, default: Input(description: route.target)].lacksSummaries = true
-            inputs[route.target.identity]?.sources.insert(series)
+            let place: Int = place(of: route, from: series)
+            inputs[place].lacksSummaries = true
         }
     }
 
@@ -142,12 +155,12 @@ struct WindowPage: Sendable {
 
     /// Asks for the hours that several stored series have. Call it after the last ``add(_:routes:)``.
     mutating func findOverlaps() throws {
-        for (identity, input) in sortedInputs where input.parts.count > 1 { _ = try summaries(of: identity) }
+        for place in inputs.indices where inputs[place].parts.count > 1 { _ = try summaries(at: place) }
     }
 
     /// In the order of time, and without overlaps.
-    private mutating func summaries(of identity: SeriesIdentity) throws -> [Summary] {
-        guard var input = inputs[identity] else { return [] }
+    private mutating func summaries(at place: Int) throws -> [Summary] {
+        var input: Input = inputs[place]
         var all = input.unpacked ?? []
         for (packed, route) in input.parts where input.unpacked == nil {
             var rows = try packed.rows()
@@ -166,7 +179,7 @@ struct WindowPage: Sendable {
             better.isApproximate = true
             better.isForeign = true
             rows[rows.count - 1] = better
-            inputs[identity]?.hours.insert(row.hour)
+            inputs[place].hours.insert(row.hour)
         }
         return rows
     }
@@ -177,9 +190,9 @@ struct WindowPage: Sendable {
     var demand: PointTable.Demand {
         let forgotten = UnixTime(.min)..<firstKept
         var times: [Series: [Range<UnixTime>]] = [:]
-        for (_, input) in sortedInputs {
+        for input in inputs where input.lacksSummaries || !input.hours.isEmpty {
             let wanted = input.lacksSummaries ? [UnixTime(.min)..<UnixTime(.max)] : input.hours.map(Hour.times)
-            for series in input.sources.sorted() where !wanted.isEmpty { times[series, default: []] += wanted }
+            for series in input.sources { times[series, default: []] += wanted }
         }
         let all = TimeRanges(times.values.joined() + [forgotten])
         let bySeries = times.mapValues { TimeRanges($0 + [forgotten]) }
@@ -187,18 +200,16 @@ struct WindowPage: Sendable {
         return PointTable.Demand(known: summarized, times: all) { bySeries[$0] ?? usual }
     }
 
-    /// The readings of each series of the answer, in the order of time.
-    mutating func route(_ readings: [(series: Series, log: LogID, points: [SeriesPoint])]) -> [SeriesIdentity: [Point]]
-    {
-        var merges: [SeriesIdentity: PointMerge] = [:]
+    /// The readings of each series of the answer by its place, in the order of time.
+    mutating func route(_ readings: [(series: Series, log: LogID, points: [SeriesPoint])]) -> [Int: [Point]] {
+        var merges: [Int: PointMerge] = [:]
         for (series, log, points) in readings where !points.isEmpty && !series.isUploadWindow {
             let storer = lens.storer(log)
             let known = summarized[log] ?? OffsetRanges()
             let isNumber = if case .number = points[0].value { true } else { false }
             for route in lens.routes(of: series, storedBy: storer, isNumber: isNumber) {
-                let identity = route.target.identity
-                inputs[identity, default: Input(description: route.target)].sources.insert(series)
-                var merge = merges.removeValue(forKey: identity) ?? PointMerge()
+                let place: Int = place(of: route, from: series)
+                var merge = merges.removeValue(forKey: place) ?? PointMerge()
                 for stored in points {
                     var point = Point(stored, of: series, storer: storer)
                     if point.time == route.sharedMoment { point.time += 1 }
@@ -207,7 +218,7 @@ struct WindowPage: Sendable {
                     point.isNew = !known.contains(stored.offset)
                     merge.add(point, log: log, offset: stored.offset)
                 }
-                merges[identity] = merge
+                merges[place] = merge
             }
         }
         return merges.mapValues(\.sorted)
@@ -215,18 +226,18 @@ struct WindowPage: Sendable {
 
     /// Asks for the readings of further hours: those with late readings, and one that the page has only a part of.
     /// Returns `false` if there are none.
-    mutating func widenDemand(for points: [SeriesIdentity: [Point]], times: Range<UnixTime>) throws -> Bool {
+    mutating func widenDemand(for points: [Int: [Point]], times: Range<UnixTime>) throws -> Bool {
         let partial = Self.partialHours(of: times)
         var hasGrown = false
-        for (identity, input) in sortedInputs where !partial.isEmpty || points[identity] != nil {
-            let parts = Dictionary(uniqueKeysWithValues: points[identity]?.byHour ?? [])
-            let hours = Set(parts.keys).union(partial).subtracting(input.hours)
-            guard let first = hours.min(), first <= input.lastHour else { continue }
-            for row in try summaries(of: identity).reversed().prefix(while: { $0.hour >= first })
+        for place in inputs.indices where !partial.isEmpty || points[place] != nil {
+            let parts = Dictionary(uniqueKeysWithValues: points[place]?.byHour ?? [])
+            let hours = Set(parts.keys).union(partial).subtracting(inputs[place].hours)
+            guard let first = hours.min(), first <= inputs[place].lastHour else { continue }
+            for row in try summaries(at: place).reversed().prefix(while: { $0.hour >= first })
             where hours.contains(row.hour) {
                 let isMixed = parts[row.hour]?.contains { $0.isNew && row.spans($0) }
                 guard isMixed == true || partial.contains(row.hour) else { continue }
-                inputs[identity]?.hours.insert(row.hour)
+                inputs[place].hours.insert(row.hour)
                 hasGrown = true
             }
         }
@@ -237,18 +248,20 @@ struct WindowPage: Sendable {
         Set([times.lowerBound, times.upperBound].map(\.rawValue).filter { $0 % Hour.length != 0 }.map(Hour.of))
     }
 
-    /// Gives the engine what counts of these times.
-    mutating func feed(_ engine: inout WindowEngine, points: [SeriesIdentity: [Point]], times: Range<UnixTime>) throws {
+    /// Gives the engine what counts of these times, for the series at some places.
+    mutating func feed(
+        _ engine: inout some RowMaker, with series: Range<Int>, points: [Int: [Point]], times: Range<UnixTime>
+    ) throws {
         let partial = Self.partialHours(of: times)
-        for (identity, input) in sortedInputs {
-            var rows = try summaries(of: identity)
+        for input in series {
+            var rows = try summaries(at: input)
             if !partial.isEmpty || rows.last?.start ?? .min >= times.upperBound.rawValue {
                 rows.removeAll { $0.start >= times.upperBound.rawValue || partial.contains($0.hour) }
             }
             var kept: [Point] = []
             var replaced: Set<Int64> = []
             var place = 0
-            for (hour, part) in points[identity]?.byHour ?? [] {
+            for (hour, part) in points[input]?.byHour ?? [] {
                 var rest = part
                 while place < rows.count, rows[place].hour <= hour {
                     defer { place += 1 }
@@ -264,7 +277,9 @@ struct WindowPage: Sendable {
                 kept += rest
             }
             if !replaced.isEmpty { rows.removeAll { replaced.contains($0.start) } }
-            engine.add(rows, kept, of: input.description, until: times.upperBound.rawValue, among: inputs.count)
+            let target: SeriesDescription = inputs[input].route.target
+            engine.add(rows, kept, of: target, until: times.upperBound.rawValue, among: inputs.count)
+            (inputs[input].parts, inputs[input].unpacked) = ([], nil)
         }
     }
 }

@@ -27,6 +27,8 @@ package struct WindowReader {
     private enum Stage {
         case between
         case scanning(WindowPage, PointScan)
+        /// The series before `next` have been given to the engine.
+        case feeding(WindowPage, points: [Int: [Point]], times: Range<UnixTime>, next: Int)
         case emitting
     }
 
@@ -37,6 +39,8 @@ package struct WindowReader {
 
     /// The bytes of the packed summaries of one page.
     private static let packedLimit: Int64 = 8 << 20
+    /// So many are read from the store, or given to the engine, before other queries get their turn.
+    private static let seriesAtOnce: Int = 128
 
     /// For people.
     package var notes: [String] = []
@@ -48,7 +52,7 @@ package struct WindowReader {
     private let archive: any ReadingArchive
     private let source: any HourSource
     private let readingsPerPage: Int
-    private var engine: WindowEngine
+    private var engine: any RowMaker
     private var stage = Stage.between
     /// The times that no page has had. Both ends begin as whole hours.
     private var rest: Range<UnixTime>
@@ -63,6 +67,10 @@ package struct WindowReader {
     private var lostTimes: [SeriesIdentity: [Range<Int64>]] = [:]
     /// Each page needs them again, and a guess from a name is slow.
     private var knownRoutes: [RouteKey: [SeriesLens.Route]] = [:]
+    /// All series of the statistics, and those that the query selects, ascending.
+    private var listed: (all: Set<StoredSeries>, selected: [StoredSeries]) = ([], [])
+    /// No selected series had a summary between the last page and this hour.
+    private var emptyUntil: Int64 = .min
 
     /// - Parameter context: How far before and after the range it looks for readings that are not summarized.
     package init(
@@ -74,18 +82,14 @@ package struct WindowReader {
         self.archive = archive
         self.readingsPerPage = readingsPerPage
         source = hours
-        engine = WindowEngine(query)
+        engine = query.rowMaker.init(query)
         let times = query.times(withContext: context)
         let end = query.choice.mayCount ? query.range.upperBound + WindowQuery.lookAhead : times.upperBound.rawValue
         rest = Hour.times(Hour.of(times.lowerBound.rawValue)..<Hour.of(end + Hour.length - 1))
         guard let store = hours.snapshot?.hours else { return }
         // The last reading of a series may be gone from the ring.
         let stored = store.series.filter { $0.series.unit != nil && lens.isWanted($0.series) }
-        let newest = stored.map { (hour: store.lastHour(of: $0) ?? 0, series: $0.series) }.sorted(by: >)
-        for (_, series) in newest
-        where self.lens.newestUnits[Series(device: series.device, metric: series.metric)] == nil {
-            self.lens.newestUnits[Series(device: series.device, metric: series.metric)] = series.unit
-        }
+        self.lens.addNewestUnits(of: stored.map { (Hour.times(store.lastHour(of: $0) ?? 0).lowerBound, $0.series) })
     }
 
     /// The readings of one page for so many series. The index is read in leaves of 128 readings.
@@ -95,10 +99,10 @@ package struct WindowReader {
     package static func memory(for query: WindowQuery, series: Int) -> Int {
         let span = min(query.range.upperBound, query.now) - query.range.lowerBound
         let windows = Int(min(max(span / query.windows.length, 0) + 2, Int64(WindowEngine.waitingLimit)))
-        let rows = min(series * windows, WindowEngine.waitingLimit)
+        let rowBytes: Int = min(series * windows, query.rowMaker.pageRows) * query.rowMaker.rowBytes
         let summaries = min(series * 2 * Int(HourChunk.hours), WindowPage.unpackedLimit)
         // Arrays grow by doubling, and a reading is in three of them while it is merged.
-        return 2 * rows * MemoryLayout<WindowRow>.stride + summaries * MemoryLayout<Summary>.stride
+        return rowBytes + summaries * MemoryLayout<Summary>.stride
             + 4 * readingsPerPage(series: series) * MemoryLayout<Point>.stride + series * 8192
     }
 
@@ -123,6 +127,15 @@ package struct WindowReader {
                 stage = .scanning(page, scan)
             } else {
                 try await finish(page, scan.table)
+            }
+        case .feeding(var page, let points, let times, let next):
+            let end: Int = min(next + Self.seriesAtOnce, page.seriesCount)
+            try page.feed(&engine, with: next..<end, points: points, times: times)
+            if end < page.seriesCount {
+                stage = .feeding(page, points: points, times: times, next: end)
+            } else {
+                engine.endPage(at: rest.isEmpty ? nil : rest.lowerBound)
+                stage = .emitting
             }
         case .emitting:
             let rows = engine.nextRows()
@@ -173,38 +186,76 @@ package struct WindowReader {
 
     /// Returns the page, and the time until which it has the summaries.
     private mutating func loadSummaries(from store: HourStore) async throws -> (WindowPage, UnixTime) {
-        let selected = store.series.filter {
-            lens.isWanted($0.series) && $0.node.map { lens.nodes?.contains($0) } != false
-        }
+        var store: HourStore = store
+        let selected: [StoredSeries] = selectedSeries(in: store)
         let start = Hour.of(rest.lowerBound.rawValue)
         // Of the time before the range, only the last rows of each series are read.
         let first = isFirstPage ? max(start, Hour.of(query.range.lowerBound)) : start
-        let next = selected.compactMap { store.nextPeriodStart(of: $0, from: first) }.min()
         let limit = Hour.of(min(rest.upperBound, expectedEnd ?? rest.upperBound).rawValue + Hour.length - 1)
-        let end = min(limit, next.map { endOfPage(from: max(first, $0), of: selected, in: store) } ?? limit)
+        let next: Int64? = earliestHour(of: selected, from: max(first, emptyUntil), in: store)
+        let end = min(limit, next.map { endOfPage(from: $0, of: selected, in: store) } ?? limit)
+        let hours: Range<Int64> = first..<max(first, end)
+        let needsContext: Bool = isFirstPage && query.choice.followsValues
+        let context: Int64 = needsContext ? 2 * CounterFilter.horizon : 0
         var page = WindowPage(query, lens, store)
-        for series in selected.sorted() {
-            do {
-                var ranges = [first..<max(first, end)]
-                if isFirstPage, query.choice.followsValues { try await addContext(of: series, in: store, to: &ranges) }
-                for hours in ranges {
-                    try page.add(try await store.packed(series, in: hours)) { routes(of: series, isNumber: $0) }
-                }
-                if isFirstPage, case let lost = try await store.lostTimes(of: series), !lost.isEmpty {
-                    for route in routes(of: series) {
-                        lostTimes[route.target.identity, default: []] += lost
-                    }
-                }
-            } catch {
-                if let damage = error as? HourStore.DamagedChunk { source.report(damage) }
-                let cause = (error as? KeyValueError)?.message ?? "those of \(series.series) are damaged"
-                if defects.count < 8, defects.insert(cause).inserted {
-                    notes.append("the answer may be partial: hourly statistics cannot be read: \(cause)")
-                }
-                page.addUnreadable(series.series, routes: routes(of: series))
+        var later: Int64 = limit
+        for place in selected.indices {
+            if place.isMultiple(of: Self.seriesAtOnce) {
+                await Task.yield()
+                try Task.checkCancellation()
+                await store.preload(
+                    selected[place...].prefix(Self.seriesAtOnce), in: first - context..<hours.upperBound)
+            }
+            await load(selected[place], hours, withContext: needsContext, from: store, into: &page)
+            // The directory does not tell where the rows of a period begin, or pause.
+            if page.seriesCount == 0, later > end {
+                later = min(later, await store.nextHour(of: selected[place], from: end) ?? later)
             }
         }
+        emptyUntil = page.seriesCount == 0 ? later : .min
         return (page, Hour.times(end).lowerBound)
+    }
+
+    private mutating func selectedSeries(in store: HourStore) -> [StoredSeries] {
+        let all: [StoredSeries] = store.series
+        if all.count != listed.all.count || !all.allSatisfy(listed.all.contains) {
+            let selected = all.filter { lens.isWanted($0.series) && $0.node.map { lens.nodes?.contains($0) } != false }
+            listed = (Set(all), selected.sorted())
+        }
+        return listed.selected
+    }
+
+    private func earliestHour(of selected: [StoredSeries], from hour: Int64, in store: HourStore) -> Int64? {
+        var earliest: Int64?
+        for series in selected where earliest != hour {
+            if let next = store.earliestHour(of: series, from: hour) { earliest = min(earliest ?? next, next) }
+        }
+        return earliest
+    }
+
+    private mutating func load(
+        _ series: StoredSeries, _ hours: Range<Int64>, withContext: Bool, from store: HourStore,
+        into page: inout WindowPage
+    ) async {
+        do {
+            var ranges = [hours]
+            if withContext { try await addContext(of: series, in: store, to: &ranges) }
+            for hours in ranges {
+                try page.add(try await store.packed(series, in: hours)) { routes(of: series, isNumber: $0) }
+            }
+            if isFirstPage, case let lost = try await store.lostTimes(of: series), !lost.isEmpty {
+                for route in routes(of: series) {
+                    lostTimes[route.target.identity, default: []] += lost
+                }
+            }
+        } catch {
+            if let damage = error as? HourStore.DamagedChunk { source.report(damage) }
+            let cause = (error as? KeyValueError)?.message ?? "those of \(series.series) are damaged"
+            if defects.count < 8, defects.insert(cause).inserted {
+                notes.append("the answer may be partial: hourly statistics cannot be read: \(cause)")
+            }
+            page.addUnreadable(series.series, routes: routes(of: series))
+        }
     }
 
     /// A page has as many hours as the engine turns into rows at once. So long windows need few pages, however many
@@ -212,11 +263,12 @@ package struct WindowReader {
     private func endOfPage(from start: Int64, of selected: [StoredSeries], in store: HourStore) -> Int64 {
         let series = selected.count
         let period = HourChunk.period(of: start)
-        let sizes = (period...period + 2).map { each in
-            selected.reduce(1) { $0 + (store.directory[$1]?[each]?.bytes ?? 0) }
+        var sizes: [Int] = [1, 1, 1]
+        for case let entries? in selected.map({ store.directory[$0] }) {
+            for place in sizes.indices { sizes[place] += entries[period + Int64(place)]?.bytes ?? 0 }
         }
         let fitting = Self.packedLimit * HourChunk.hours / Int64(sizes.max() ?? 1)
-        let windows = Int64(WindowEngine.rowsAhead(series: series))
+        let windows = Int64(query.rowMaker.rowsAhead(series: series))
         let packed = min(max(fitting, HourBlock.hours), 2 * HourChunk.hours)
         let isAfterRange = start > Hour.of(query.range.upperBound)
         let hours = isAfterRange ? packed : min(packed, windows * min(query.windows.length / Hour.length, packed))
@@ -227,7 +279,8 @@ package struct WindowReader {
 
     private mutating func routes(of stored: StoredSeries, isNumber: Bool = true) -> [SeriesLens.Route] {
         let key = RouteKey(series: stored, isNumber: isNumber)
-        let routes = knownRoutes[key] ?? lens.routes(of: stored.series, storedBy: stored.node, isNumber: isNumber)
+        if let known = knownRoutes[key] { return known }
+        let routes = lens.routes(of: stored.series, storedBy: stored.node, isNumber: isNumber)
         knownRoutes[key] = routes
         return routes
     }
@@ -270,12 +323,10 @@ package struct WindowReader {
             table.sources.map { ($0.series, $0.log, $0.points) }
                 + remote.map { ($0.key.series, $0.key.log, $0.value.map(\.point)) })
         guard try !page.widenDemand(for: points, times: times) else { return await scan(times, for: page) }
-        try page.feed(&engine, points: points, times: times)
         ofPeers.removeAll { $0.point.time < times.upperBound }
         rest = times.upperBound..<rest.upperBound
-        engine.endPage(at: rest.isEmpty ? nil : rest.lowerBound)
         isFirstPage = false
-        stage = .emitting
+        stage = .feeding(page, points: points, times: times, next: 0)
         let length = times.upperBound.rawValue - times.lowerBound.rawValue
         let wasFull = table.count > readingsPerPage / 4 && length < 1 << 40
         expectedEnd = wasFull ? Hour.times(Hour.of(times.upperBound.rawValue + 2 * length)).upperBound : nil
