@@ -26,9 +26,7 @@ struct KnownNames {
         let titles = try client.document("/v1/catalogue", as: [MeaningDocument].self)
         self.init(
             devices: devices.map(\.id) + retired.map(\.device),
-            series: readings.compactMap(ReadingRow.init).compactMap { row in
-                DeviceID(validating: row.device).map { Series(device: $0, metric: row.metric, unit: row.unit) }
-            }
+            series: readings.compactMap(ReadingRow.init).compactMap(\.series)
                 + titles.compactMap { entry in
                     entry.deviceName.map { Series(device: DeviceID($0), metric: entry.metric) }
                 })

@@ -87,16 +87,16 @@ package struct DaemonClient {
     /// Calls `begin` once the daemon answers, then `line` for each non-blank line of its stream, without the line feed.
     /// Calls `pause` whenever no complete line is left.
     package func lines(
-        _ target: String, begin: () throws -> Void, line: (ArraySlice<UInt8>) throws -> Void,
-        pause: () throws -> Void = {}
+        _ target: String, fields: [(String, String?)] = [], begin: () throws -> Void,
+        line: (ArraySlice<UInt8>) throws -> Void, pause: () throws -> Void = {}
     ) throws {
-        var answer = try open(target)
+        var answer = try open(target, fields: fields)
         try begin()
         var rest: [UInt8] = []
         while let bytes = try answer.next() {
             rest.append(contentsOf: bytes)
             var start = rest.startIndex
-            while let end = rest[start...].firstIndex(of: UInt8(ascii: "\n")) {
+            while let end = Self.endOfLine(in: rest, from: start) {
                 if start < end { try line(rest[start..<end]) }
                 start = end + 1
             }
@@ -106,8 +106,15 @@ package struct DaemonClient {
         }
     }
 
-    private func open(_ target: String) throws -> HTTPResponse {
-        var response = try send("GET", target)
+    private static func endOfLine(in bytes: [UInt8], from start: Int) -> Int? {
+        bytes.withUnsafeBytes { buffer in
+            guard let base: UnsafeRawPointer = buffer.baseAddress else { return nil }
+            return memchr(base + start, 0x0A, buffer.count - start).map { UnsafeRawPointer($0) - base }
+        }
+    }
+
+    private func open(_ target: String, fields: [(String, String?)] = []) throws -> HTTPResponse {
+        var response = try send("GET", target, fields: fields)
         let status = try response.readHead()
         if status != 200, let failure = try answer(status, response).failure { throw failure }
         return response

@@ -52,6 +52,14 @@ package final class Output {
     /// ``printable(_:)``.
     package func record(_ text: String) throws { try line(isTerminal ? printable(text) : text) }
 
+    /// The same for UTF-8.
+    package func record(_ bytes: ArraySlice<UInt8>) throws {
+        guard !isTerminal else { return try record(String(decoding: bytes, as: UTF8.self)) }
+        buffer.append(contentsOf: bytes)
+        buffer.append(UInt8(ascii: "\n"))
+        if buffer.count >= Self.bufferBytes { try flush() }
+    }
+
     package func flush() throws {
         guard !buffer.isEmpty else { return }
         if isTerminal {

@@ -58,7 +58,9 @@ struct GatewayBackend: Sendable {
     }
 
     func query(_ request: APIRequest) async throws -> APIResponse {
-        .lines(try await source.history.query(request.read { try QueryRequest(&$0) }))
+        let wantsCSV: Bool = request.field(QueryCSV.requestField.name) == QueryCSV.requestField.value
+        let query: QueryRequest = try request.read { try QueryRequest(&$0) }
+        return .lines(try await source.history.query(query, csv: wantsCSV ? QueryCSV() : nil))
     }
 
     func series(_ request: APIRequest) async throws -> APIResponse {

@@ -48,15 +48,17 @@ final class HistoryStore: Sendable {
         return await context.core.read { RepairDocument(core: $0) }.json
     }
 
-    func query(_ request: QueryRequest) async throws -> LineStream {
+    /// - Parameter csv: `nil` if the client wants only JSON.
+    func query(_ request: QueryRequest, csv: QueryCSV? = nil) async throws -> LineStream {
         var request = request
         request.globs = context.catalogue.resolvingNames(in: request.globs)
         let nodes = try await nodes(named: request.gateways)
         guard let windows = request.windows else {
-            let pages = QueryPages(try QueryReadings(history: self, request: request, nodes: nodes), history: self)
+            let readings = try QueryReadings(history: self, request: request, nodes: nodes)
+            let pages = QueryPages(readings, csv: csv, history: self)
             return LineStream { try await pages.next() }
         }
-        let pages = try WindowPages(windows, of: request, nodes: nodes, history: self)
+        let pages = try WindowPages(windows, of: request, nodes: nodes, csv: csv, history: self)
         return LineStream { try await pages.next() }
     }
 

@@ -10,19 +10,21 @@ extension StoredReading {
 
     fileprivate func writeMembers(to json: inout JSONWriter, owner: LogOwners.Owner, clock: ClockTable) {
         NativeBatch.Item(self, clock: clock).write(to: &json)
-        json.member("gateway", owner.name)
-        json.member("node", owner.node.description)
-        json.member("log", log.description)
+        owner.writeMembers(of: log, to: &json)
     }
 
-    /// - Parameter site: The name of the site, if the series carries it.
-    package func line(owner: LogOwners.Owner, site: String? = nil, clock: ClockTable) -> [UInt8] {
+    package func line(owner: LogOwners.Owner, clock: ClockTable) -> [UInt8] {
         var json = JSONWriter(reserving: 192)
-        json.object { json in
-            writeMembers(to: &json, owner: owner, clock: clock)
-            if let site { json.member("site", site) }
-        }
+        write(to: &json, owner: owner, clock: clock)
         return json.bytes
+    }
+}
+
+extension LogOwners.Owner {
+    package func writeMembers(of log: LogID, to json: inout JSONWriter) {
+        json.member("gateway", name)
+        json.member("node", node.description)
+        json.member("log", log.description)
     }
 }
 

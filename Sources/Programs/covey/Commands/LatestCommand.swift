@@ -1,3 +1,4 @@
+import APIDocuments
 import ArgumentParser
 import Console
 import APIClient
@@ -38,20 +39,26 @@ struct LatestCommand: ParsableCommand {
         case .json: try output.write(bytes + [0x0A])
         case .jsonl: for reading in readings { try output.write(reading.payload + [0x0A]) }
         case .csv:
-            try output.line(ReadingRow.csvHeader)
-            for row in readings.compactMap(ReadingRow.init) { try output.record(row.csv) }
+            try output.line(QueryCSV.readingHeader)
+            var csv = QueryCSV()
+            for row in readings.compactMap(ReadingRow.init) { try output.record(row.csv(with: &csv)) }
         case .table:
             for line in readings.isEmpty ? [] : ListText.latest(readings, now: .now).lines(.current) {
                 try output.line(line)
             }
         }
         try output.flush()
-        try reportUnknownPatterns(hasReadings: !readings.isEmpty)
+        try reportUnknownPatterns(beside: readings)
     }
 
     /// If no pattern has a result, a mistyped one is an error. Otherwise it is a remark.
-    private func reportUnknownPatterns(hasReadings: Bool) throws {
-        let complaints = globs.isEmpty ? [] : try KnownNames(daemon.client).messagesForUnmatched(about: globs)
+    private func reportUnknownPatterns(beside readings: [JSONValue]) throws {
+        let hasReadings: Bool = !readings.isEmpty
+        // All names of a large site cost far more than the answer.
+        let unanswered: [String] = globs.filter { pattern in
+            !readings.lazy.compactMap(ReadingRow.init).compactMap(\.series).contains(where: Glob(pattern).matches)
+        }
+        let complaints = unanswered.isEmpty ? [] : try KnownNames(daemon.client).messagesForUnmatched(about: unanswered)
         if !complaints.isEmpty, !hasReadings { throw Failure(.usage, complaints.joined(separator: "; ")) }
         complaints.forEach(printMessage)
         if !json, !hasReadings { printMessage("no readings yet") }

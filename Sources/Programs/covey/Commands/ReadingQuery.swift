@@ -20,7 +20,7 @@ struct ReadingQuery {
         defer { Progress.end() }
         do {
             let source = try open()
-            try read(from: source, begin: { try consumer.begin() }) { line in
+            try read(from: source, asCSV: consumer.copiesCSV, begin: { try consumer.begin() }) { line in
                 try consumer.consume(line)
                 Progress.update { source.progress(consumer, request, now: now) }
             }
@@ -40,15 +40,16 @@ struct ReadingQuery {
     }
 
     private func read(
-        from source: any ReadingSource, begin: () throws -> Void, _ line: (ArraySlice<UInt8>) throws -> Void
+        from source: any ReadingSource, asCSV: Bool, begin: () throws -> Void,
+        _ line: (ArraySlice<UInt8>) throws -> Void
     ) throws {
         guard request.windows == nil, let times = windows?.times(withContext: LocalWindows.context) else {
-            return try source.read(request, begin: begin, line)
+            return try source.read(request, asCSV: asCSV, begin: begin, line)
         }
         let readings = QueryRequest(
             globs: request.globs, since: request.since == nil ? nil : times.lowerBound,
             until: request.until == nil ? nil : times.upperBound, gateways: request.gateways)
-        try source.read(readings, begin: begin, line)
+        try source.read(readings, asCSV: false, begin: begin, line)
     }
 
     /// Reports an empty result. It is an error only if the request could not match anything, else a valid answer.
@@ -80,7 +81,11 @@ struct ReadingQuery {
 protocol ReadingSource {
     /// Calls `begin` once there is an answer, then `line` with the JSON of each reading, oldest first, and of each note
     /// about the stream.
-    func read(_ request: QueryRequest, begin: () throws -> Void, _ line: (ArraySlice<UInt8>) throws -> Void) throws
+    ///
+    /// - Parameter asCSV: `true` if any line may be a row of ``QueryCSV`` instead.
+    func read(
+        _ request: QueryRequest, asCSV: Bool, begin: () throws -> Void, _ line: (ArraySlice<UInt8>) throws -> Void)
+        throws
     /// Devices and series that may be queried.
     func names() throws -> KnownNames
     /// `true` if there are no other gateways that may have readings.
@@ -92,9 +97,12 @@ protocol ReadingSource {
 }
 
 extension DaemonClient: ReadingSource {
-    func read(_ request: QueryRequest, begin: () throws -> Void, _ line: (ArraySlice<UInt8>) throws -> Void) throws {
+    func read(
+        _ request: QueryRequest, asCSV: Bool, begin: () throws -> Void, _ line: (ArraySlice<UInt8>) throws -> Void
+    ) throws {
         Progress.begin("waiting for the gateway")
-        try lines(request.target, begin: begin, line: line)
+        let (name, value) = QueryCSV.requestField
+        try lines(request.target, fields: [(name, asCSV ? value : nil)], begin: begin, line: line)
     }
 
     func names() throws -> KnownNames { try KnownNames(self) }

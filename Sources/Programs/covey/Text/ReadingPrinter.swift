@@ -1,3 +1,4 @@
+import APIDocuments
 import ArgumentParser
 import Console
 import Model
@@ -23,6 +24,8 @@ protocol ReadingConsumer {
     /// Time of one of the last readings, for the progress line.
     var reached: UnixTime? { get }
     var notes: StreamNotes { get }
+    /// `true` if it also accepts rows of ``QueryCSV``.
+    var copiesCSV: Bool { get }
 
     mutating func begin() throws
     /// Accepts one line of the stream: a reading or a note about the stream.
@@ -66,6 +69,7 @@ struct ReadingPrinter: ReadingConsumer {
     private let output: Output
     private let sheet: SpreadsheetWriter?
     private var table: ReadingTable
+    private var csv = QueryCSV()
     /// Rows that are held back until there are enough to set the column widths.
     private var waiting: [ReadingRow] = []
     private var isMeasured = false
@@ -76,8 +80,10 @@ struct ReadingPrinter: ReadingConsumer {
 
     /// Rows that set the column widths: enough to have seen the names, few enough to start at once.
     private static let measuredRows = 500
-    /// JSON lines are printed unparsed. One in this many is parsed, to know the time that the query has reached.
-    private static let sampled = 4096
+    /// Of the lines that are copied, one in this many is parsed, to know the time that the query has reached.
+    static let sampled = 4096
+
+    var copiesCSV: Bool { format == .csv }
 
     init(
         _ format: ReadingFormat, to output: Output, sheet: SpreadsheetWriter? = nil, terminal: Terminal,
@@ -92,11 +98,16 @@ struct ReadingPrinter: ReadingConsumer {
     mutating func begin() throws {
         hasBegun = true
         if format == .json { try output.write("[") }
-        if format == .csv { try output.line(ReadingRow.csvHeader) }
+        if format == .csv { try output.line(QueryCSV.readingHeader) }
         try sheet?.begin()
     }
 
     mutating func consume(_ line: ArraySlice<UInt8>) throws {
+        if copiesCSV, line.first != UInt8(ascii: "{") {
+            if count % Self.sampled == 0 { reached = QueryCSV.time(of: line) }
+            count += 1
+            return try output.record(line)
+        }
         if notes.consume(line) { return }
         switch format {
         case .json:
@@ -112,7 +123,7 @@ struct ReadingPrinter: ReadingConsumer {
             }
             reached = row.time
             switch format {
-            case .csv: try output.record(row.csv)
+            case .csv: try output.record(row.csv(with: &csv))
             case .spreadsheet: try sheet?.add(row)
             case .line: try output.record(row.lineProtocol)
             case .table, .json, .jsonLines: try show(row)

@@ -40,6 +40,8 @@ struct ReadingRow {
         offset = json["offset"]?.plain ?? ""
     }
 
+    var series: Series? { DeviceID(validating: device).map { Series(device: $0, metric: metric, unit: unit) } }
+
     /// Name of the gateway that recorded the reading, or the start of its node id if the name is unknown.
     var gatewayText: String { gateway.isEmpty ? String(node.prefix(8)) : gateway }
 
@@ -62,15 +64,12 @@ struct ReadingRow {
         return rounded == rounded.rounded() ? String(Int64(rounded)) : rounded.description
     }
 
-    static let csvHeader = "time,t,device,metric,value,unit,quality,gateway,node,log,offset"
-
-    /// `time` is ISO 8601 in UTC.
-    var csv: String {
-        let writer = CSVWriter.forPrograms
-        let before = [
-            time.iso8601, String(time.rawValue), writer.field(device), writer.field(metric), writer.field(json: value),
-        ]
-        return writer.record(before + [unit ?? "", quality, gateway, node, log, offset].map { writer.field($0) })
+    func csv(with writer: inout QueryCSV) -> ArraySlice<UInt8> {
+        var row = JSONWriter(reserving: 192)
+        writer.write(
+            Value(value), of: Series(device: DeviceID(device), metric: metric, unit: unit), at: time,
+            source: QueryCSV.Fields([quality, gateway, node, log]), offset: UInt64(offset), to: &row)
+        return row.bytes[...]
     }
 
     /// The line that the `influx` sink sends for this reading, so that an import replaces what a database has already.

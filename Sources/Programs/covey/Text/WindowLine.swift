@@ -11,18 +11,12 @@ struct WindowLine {
     /// The line as the gateway has written it.
     let json: [UInt8]
 
-    static func csvHeader(_ aggregates: [Aggregate]) -> String {
-        (["time", "t", "end_t", "device", "metric", "unit", "gateway", "node"] + aggregates.map(\.rawValue))
-            .joined(separator: ",")
-    }
-
-    /// Like ``ReadingRow/csv``. `time` and `t` are the start of the window.
-    var csv: String {
-        let start = window.lowerBound
-        let names = [series.device, series.metric, series.unit ?? "", series.gateway, series.node]
-        let writer = CSVWriter.forPrograms
-        let times = [start.iso8601, String(start.rawValue), String(window.upperBound.rawValue)]
-        return writer.record(times + names.map { writer.field($0) } + values.map { writer.field(json: $0.value) })
+    func csv(with writer: inout QueryCSV) -> ArraySlice<UInt8> {
+        var row = JSONWriter(reserving: 192)
+        let names = QueryCSV.Fields([series.device, series.metric, series.unit ?? "", series.gateway, series.node])
+        writer.begin(window, names: names, in: &row)
+        for (_, value) in values { QueryCSV.write(value.map { Value($0) }, to: &row) }
+        return row.bytes[...]
     }
 
     /// Like ``ReadingRow/lineProtocol``, with one field per aggregate (`METRIC_mean`) and the start of the window as

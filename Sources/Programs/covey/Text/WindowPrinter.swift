@@ -1,3 +1,4 @@
+import APIDocuments
 import Console
 import Model
 import Statistics
@@ -11,11 +12,14 @@ struct WindowPrinter: ReadingConsumer {
     private let sheet: SpreadsheetWriter?
     private var table: WindowTable
     private var local: LocalWindows?
+    private var csv = QueryCSV()
     private var hasBegun = false
     private var rows = 0
     private(set) var count = 0
     private(set) var reached: UnixTime?
     private(set) var notes = StreamNotes()
+
+    var copiesCSV: Bool { format == .csv }
 
     init(
         _ query: WindowQuery, _ format: ReadingFormat, to output: Output, sheet: SpreadsheetWriter?, terminal: Terminal,
@@ -32,11 +36,16 @@ struct WindowPrinter: ReadingConsumer {
     mutating func begin() throws {
         hasBegun = true
         if format == .json { try output.write("[") }
-        if format == .csv { try output.line(WindowLine.csvHeader(aggregates ?? [])) }
+        if format == .csv { try output.line(QueryCSV.windowHeader((aggregates ?? []).map(\.rawValue))) }
         try sheet?.begin()
     }
 
     mutating func consume(_ line: ArraySlice<UInt8>) throws {
+        if copiesCSV, line.first != UInt8(ascii: "{") {
+            if count % ReadingPrinter.sampled == 0 { reached = QueryCSV.time(of: line) }
+            count += 1
+            return try output.record(line)
+        }
         if notes.consume(line) { return }
         let json = JSONValue(line)
         if let json, let row = WindowLine(line, json, aggregates) {
@@ -73,7 +82,7 @@ struct WindowPrinter: ReadingConsumer {
         case .jsonLines:
             try output.write(row.json)
             try output.write("\n")
-        case .csv: try output.record(row.csv)
+        case .csv: try output.record(row.csv(with: &csv))
         case .spreadsheet: try sheet?.add(row)
         case .line: if let line = row.lineProtocol { try output.record(line) }
         case .table: for line in table.add(row) { try output.line(line) }

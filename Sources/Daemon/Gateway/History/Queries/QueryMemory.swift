@@ -25,6 +25,13 @@ struct QueryMemory: Sendable {
         return false
     }
 
+    /// The same for a query that can do without, and so does not keep its place in the queue.
+    func acquireIfFree(_ bytes: Int, evict: @escaping @Sendable () async -> Void) async -> Bool {
+        if await history.queries.request(bytes, for: id, now: history.clock.now, evict: evict) { return true }
+        release()
+        return false
+    }
+
     func pause(patience: Duration) {
         history.queries.changeBudget { $0.pause(id, patience: patience, now: history.clock.now) }
     }

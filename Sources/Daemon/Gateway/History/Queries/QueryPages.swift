@@ -1,3 +1,4 @@
+import APIDocuments
 import HTTPAPI
 import Environment
 import GatewayCore
@@ -14,17 +15,29 @@ actor QueryPages {
     private let readings: QueryReadings
     private let deadline: MonotonicInstant
     private var state = State.paused
+    /// `nil` if the client wants only JSON.
+    private var csv: QueryCSV?
+    /// What the lines of a log and a quality have in common.
+    private var sources: [Source: (members: [UInt8], fields: QueryCSV.Fields)] = [:]
 
     private enum State {
         case working, paused, evicted
     }
 
+    private struct Source: Hashable {
+        let log: LogID
+        let quality: Quality
+    }
+
+    /// A query without a limit only has to read a page again.
+    private static let shortPatience: Duration = .seconds(1)
     /// The newest readings cannot be found again, so a slow client loses its answer if others need the memory.
     private static let patience = Duration.seconds(20)
 
     nonisolated var unownedExecutor: UnownedSerialExecutor { history.threads.queries.asUnownedSerialExecutor() }
 
-    init(_ readings: QueryReadings, history: HistoryStore) {
+    init(_ readings: QueryReadings, csv: QueryCSV?, history: HistoryStore) {
+        self.csv = csv
         self.readings = readings
         self.history = history
         deadline = history.clock.now.advanced(by: QueryMemory.longestWait)
@@ -39,11 +52,12 @@ actor QueryPages {
         let memory = readings.memory
         state = .working
         memory.resume()
+        let extraBytes: Int? = await readings.extraBytes
         defer {
             state = .paused
-            memory.pause(patience: Self.patience)
+            memory.pause(patience: extraBytes == nil ? Self.shortPatience : Self.patience)
         }
-        let bytes = await readings.extraBytes
+        guard let bytes = extraBytes else { return try await nextPage() }
         if bytes == 0 { memory.release() }
         let slices = QuerySlices(history.clock)
         while bytes > 0,
@@ -64,17 +78,40 @@ actor QueryPages {
     private func nextPage() async throws -> [UInt8]? {
         guard let page = try await readings.next() else { return nil }
         let (clock, owners) = await history.context.clockAndOwners
-        var bytes: [UInt8] = []
+        var lines = JSONWriter(reserving: 256 * page.readings.count)
         let site = history.context.names.name
         for entry in page.readings {
-            let stored = entry.reading.stored
-            let owner = owners[entry]
-            let isOfSite =
-                site != nil && history.context.names.isCommon(stored.reading.series.device, storedBy: owner.name)
-            bytes += stored.line(owner: owner, site: isOfSite ? site : nil, clock: entry.clock?.table ?? clock)
-            bytes.append(UInt8(ascii: "\n"))
+            let item = NativeBatch.Item(entry.reading.stored, clock: entry.clock?.table ?? clock)
+            let (members, fields) = texts(of: entry, quality: item.quality, owners: owners)
+            if item.value.asNumber != nil, fields.fitOneLine, csv?.fitsOneLine(item.series) == true {
+                csv?.write(
+                    item.value, of: item.series, at: item.time, source: fields, offset: item.offset.rawValue, to: &lines
+                )
+            } else {
+                lines.object { json in
+                    item.write(to: &json)
+                    json.raw(members)
+                    if let site, history.context.names.isCommon(item.series.device, storedBy: owners[entry].name) {
+                        json.member("site", site)
+                    }
+                }
+            }
+            lines.endLine()
         }
-        return chunk(bytes, notes: page.notes)
+        return chunk(lines.bytes, notes: page.notes)
+    }
+
+    private func texts(of entry: QueryReading, quality: Quality, owners: LogOwners)
+        -> (members: [UInt8], fields: QueryCSV.Fields)
+    {
+        let source = Source(log: entry.reading.stored.log, quality: quality)
+        if let known = sources[source] { return known }
+        let owner: LogOwners.Owner = owners[entry]
+        var members = JSONWriter()
+        owner.writeMembers(of: source.log, to: &members)
+        let fields = QueryCSV.Fields([quality.jsonName, owner.name, owner.node.description, source.log.description])
+        sources[source] = (members.bytes, fields)
+        return (members.bytes, fields)
     }
 }
 

@@ -43,8 +43,10 @@ actor QueryReadings {
 
     /// The progress on this gateway's disk.
     private struct OwnPages {
-        /// The end of the last page.
+        /// The end of the readings that the query has got.
         var position: QueryPlace?
+        /// The rest of the last scan, and its ``QueryResult/end``. They can be dropped, and read again.
+        var ahead: (readings: ArraySlice<TimedReading>, end: QueryPlace?)?
         /// `true` while the query waits for the next page.
         var isWanted: Bool = false
         var scan: QueryScan?
@@ -54,16 +56,21 @@ actor QueryReadings {
 
     /// Readings of one page.
     private static let pageReadings = 1024
-    /// Readings of this disk that are held and sorted together. A query with a limit holds all its readings anyway.
+    /// Readings of this disk that are held and sorted together, unless there is memory for ``QueryPlan/largePage``. A
+    /// query with a limit holds all its readings anyway.
     private static let ownPageReadings: Int = 4096
     private static let ownPageReadingsWithLimit: Int = 32_768
+    /// The array grows by doubling, and each reading has a key while it is sorted.
+    private static let largePageBytes: Int = 3 * QueryPlan.largePage * MemoryLayout<TimedReading>.stride
     private static let attemptLimit: Int = 8
 
     nonisolated var unownedExecutor: UnownedSerialExecutor { history.threads.queries.asUnownedSerialExecutor() }
 
-    init(history: HistoryStore, request: QueryRequest, nodes: Set<NodeID>?, except known: [LogID: OffsetRanges] = [:])
-        throws(APIError)
-    {
+    /// - Parameter names: See ``SeriesSelection/init(_:names:)``. Peers answer by the patterns alone.
+    init(
+        history: HistoryStore, request: QueryRequest, names: [Series]? = nil, nodes: Set<NodeID>?,
+        except known: [LogID: OffsetRanges] = [:]
+    ) throws(APIError) {
         let mail = QueryMail()
         guard let id = history.queries.add(mail) else {
             throw APIError(
@@ -75,7 +82,8 @@ actor QueryReadings {
         self.request = request
         self.nodes = nodes
         self.known = known
-        selection = SeriesSelection(ofReadings: request.globs)
+        selection =
+            names.map { SeriesSelection(request.globs, names: $0) } ?? SeriesSelection(ofReadings: request.globs)
         fetchLimit = request.limit.map { min($0, QueryResult.newestReadings) } ?? .max
     }
 
@@ -112,9 +120,11 @@ actor QueryReadings {
         isDone = false
     }
 
-    /// The bytes that it holds beyond one page. A query with a limit has all its readings at once, in two arrays.
-    var extraBytes: Int {
-        let count = isCollected ? newest.count : limit ?? 0
+    /// The bytes that a query with a limit holds beyond one page: it has all its readings at once, in two arrays. `nil`
+    /// for other queries, which claim their memory themselves, and can do without.
+    var extraBytes: Int? {
+        guard let limit else { return nil }
+        let count = isCollected ? newest.count : limit
         return count > 4 * Self.pageReadings ? 2 * count * MemoryLayout<QueryReading>.stride : 0
     }
 
@@ -228,6 +238,7 @@ actor QueryReadings {
     /// Reads one slice of the next page of this disk. Returns `nil` until the page is complete.
     private func readOwn(_ scope: LocalScope) async throws -> (readings: [TimedReading], isLast: Bool)? {
         guard request.windows == nil else { return ([], true) }
+        if own.ahead != nil { return nextOwnPage() }
         if own.scan == nil { own.scan = history.index.scan(await plan(scope), on: history.disk, selection) }
         guard let result = own.scan?.step(where: selection.matches) else { return nil }
         own.scan = nil
@@ -239,13 +250,41 @@ actor QueryReadings {
                 .unavailable, "the ring is overwritten faster than it can be read", hint: "ask for a later time")
         }
         own.attempts = 0
-        own.position = result.end
         notes += result.notes
-        return (result.readings, result.end == nil)
+        own.ahead = (result.readings[...], result.end)
+        return nextOwnPage()
+    }
+
+    private func nextOwnPage() -> (readings: [TimedReading], isLast: Bool)? {
+        guard let (readings, end) = own.ahead.take() else { return nil }
+        guard limit != nil || readings.count <= Self.ownPageReadings else {
+            let page = Array(readings.prefix(Self.ownPageReadings))
+            own.ahead = (readings.dropFirst(page.count), end)
+            own.position = page.last?.place
+            return (page, false)
+        }
+        own.position = end
+        if limit == nil { memory.release() }
+        return (Array(readings), end == nil)
+    }
+
+    /// The first page is small, so that the answer begins at once. Later ones are large while that memory is free.
+    private func ownPageSize() async -> Int {
+        guard limit == nil else { return min(fetchLimit - fetched, Self.ownPageReadingsWithLimit) }
+        guard own.position != nil else { return Self.ownPageReadings }
+        let isGranted: Bool = await memory.acquireIfFree(Self.largePageBytes) { [weak self] in
+            await self?.dropLargePage()
+        }
+        return isGranted ? QueryPlan.largePage : Self.ownPageReadings
+    }
+
+    private func dropLargePage() {
+        (own.ahead, own.scan) = (nil, nil)
+        memory.release()
     }
 
     private func plan(_ scope: LocalScope) async -> QueryPlan {
-        let size = limit == nil ? Self.ownPageReadings : min(fetchLimit - fetched, Self.ownPageReadingsWithLimit)
+        let size: Int = await ownPageSize()
         let position = own.position
         return await history.core.read {
             [nodes, request, name = history.context.name, node = history.context.node] core in

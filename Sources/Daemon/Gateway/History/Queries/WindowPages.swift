@@ -1,3 +1,4 @@
+import APIDocuments
 import Environment
 import Catalogue
 import HTTPAPI
@@ -17,6 +18,15 @@ actor WindowPages {
         case chart(namesSeries: Bool)
     }
 
+    /// What the lines of a series have in common while the same gateway stores it.
+    private struct Names {
+        let storer: NodeID
+        /// Empty if the lines name nothing.
+        let members: [UInt8]
+        /// `nil` unless the lines are CSV.
+        let fields: QueryCSV.Fields?
+    }
+
     /// Of remarks on rows. Each row still has its own `doubts`.
     private static let remarkLimit = 24
 
@@ -26,14 +36,19 @@ actor WindowPages {
     private let form: Form
     private var remarks: RowRemarks
     private var remarkCount = 0
-    private var hasNamedMeter: Bool = false
+    /// `true` until a meter was named whose consumption the answer lacks.
+    private var mayNameMeter: Bool
+    private var names: [SeriesIdentity: Names] = [:]
+    /// `nil` if the client wants only JSON.
+    private var csv: QueryCSV?
 
     nonisolated var unownedExecutor: UnownedSerialExecutor { history.threads.queries.asUnownedSerialExecutor() }
 
-    init(_ request: WindowRequest, of query: QueryRequest, nodes: Set<NodeID>?, history: HistoryStore)
+    init(_ request: WindowRequest, of query: QueryRequest, nodes: Set<NodeID>?, csv: QueryCSV?, history: HistoryStore)
         throws(APIError)
     {
         self.history = history
+        self.csv = csv
         var subject = WindowRows.Subject(globs: query.globs, nodes: nodes)
         let limits = ValueLimits(above: request.above, below: request.below)
         let windows: TimeWindows
@@ -41,6 +56,8 @@ actor WindowPages {
         do { choice = try AggregateChoice(request.aggregates, limits: limits) } catch {
             throw APIError(.badRequest, error.message)
         }
+        // These are the columns of a CSV file by default.
+        mayNameMeter = choice == .listed(Aggregate.usual)
         switch request.division {
         case .every(let length, let name):
             zone = try ZoneFiles.requested(name)
@@ -64,47 +81,59 @@ actor WindowPages {
     func next() async throws -> [UInt8]? {
         guard let page = try await rows.next() else { return nil }
         let owners = await history.context.clockAndOwners.owners
-        let site = history.context.names.name
         var notes = page.notes
-        var bytes: [UInt8] = []
-        for row in page.rows {
-            if case .chart = form, choice == .standard, !row.hasNumbers, !row.hasUse { continue }
-            var json = JSONWriter(reserving: 256)
-            json.object { write(row, owner: owners[row.storer], site: site, to: &$0) }
-            bytes += json.bytes
-            bytes.append(UInt8(ascii: "\n"))
-            notes += self.notes(on: row)
+        var lines = JSONWriter(reserving: 256 * page.rows.count)
+        page.rows.withUnsafeBufferPointer { rows in
+            for index in rows.indices { write(rows[index], owners: owners, to: &lines, notes: &notes) }
         }
-        return chunk(bytes, notes: notes)
+        return chunk(lines.bytes, notes: notes)
     }
 
-    private func write(_ row: WindowRow, owner: LogOwners.Owner, site: String?, to json: inout JSONWriter) {
-        let series = row.identity.series
-        var isChart = false
-        json.member("t", row.window.lowerBound.rawValue)
-        switch form {
-        case .windows:
-            json.member("end_t", row.window.upperBound.rawValue)
-            json.member("device", series.device.rawValue)
-            json.member("metric", series.metric)
-        case .chart(let namesSeries):
-            isChart = true
-            if namesSeries { json.member("device", series.device.rawValue) }
-            if namesSeries { json.member("metric", series.metric) }
+    private func write(_ row: WindowRow, owners: LogOwners, to lines: inout JSONWriter, notes: inout [String]) {
+        let isChart: Bool = if case .chart = form { true } else { false }
+        if isChart, choice == .standard, !row.hasNumbers, !row.hasUse { return }
+        let names: Names = names(of: row, owners: owners)
+        if let fields = names.fields, fields.fitOneLine, !row.isText, case .listed(let aggregates) = choice {
+            csv?.begin(row.window, names: fields, in: &lines)
+            for aggregate in aggregates { QueryCSV.write(row.value(aggregate), to: &lines) }
+        } else {
+            lines.object { json in
+                json.member("t", row.window.lowerBound.rawValue)
+                if !isChart { json.member("end_t", row.window.upperBound.rawValue) }
+                if !names.members.isEmpty { json.raw(names.members) }
+                row.writeValues(choice, asChart: isChart, to: &json)
+            }
         }
-        if let unit = series.unit { json.member("unit", unit) }
-        if !isChart {
-            json.member("gateway", row.identity.board == nil ? site ?? owner.name : owner.name)
-            json.member("node", owner.node.description)
-        }
-        row.writeValues(choice, asChart: isChart, to: &json)
+        lines.endLine()
+        notes += self.notes(on: row)
+    }
+
+    private func names(of row: WindowRow, owners: LogOwners) -> Names {
+        if let known: Names = names[row.identity], known.storer == row.storer { return known }
+        let series: Series = row.identity.series
+        let owner: LogOwners.Owner = owners[row.storer]
+        let gateway: String = row.identity.board == nil ? history.context.names.name ?? owner.name : owner.name
+        let all: [(name: String, text: String?)] = [
+            ("device", series.device.rawValue), ("metric", series.metric), ("unit", series.unit), ("gateway", gateway),
+            ("node", owner.node.description),
+        ]
+        let shown: Range<Int> =
+            switch form {
+            case .windows: all.indices
+            case .chart(let namesSeries): (namesSeries ? 0 : 2)..<3
+            }
+        var members = JSONWriter()
+        for case (let name, let text?) in all[shown] { members.member(name, text) }
+        let fields: QueryCSV.Fields? = csv == nil ? nil : QueryCSV.Fields(all.map { $0.text ?? "" })
+        let new = Names(storer: row.storer, members: members.bytes, fields: fields)
+        names[row.identity] = new
+        return new
     }
 
     private func notes(on row: WindowRow) -> [String] {
         guard remarkCount < Self.remarkLimit else { return [] }
         var notes = remarks.remarks(on: row).map { "\(row.identity.series): \($0)" }
-        // These are the columns of a CSV file by default.
-        if choice == .listed(Aggregate.usual), row.meaning.kind.isCounter, !exchange(&hasNamedMeter, with: true) {
+        if row.meaning.kind.isCounter, exchange(&mayNameMeter, with: false) {
             notes.append("\(row.identity.series) is a meter: for its consumption, choose the aggregate increase")
         }
         remarkCount += notes.count

@@ -163,7 +163,7 @@ actor WindowRows {
         let selection = lens.storedSelection
         let live = await history.core.read { [$0.latest, $0.copiedLatest] }
         let stored = history.hours.snapshot?.hours.series.count { selection.matches($0.series) }
-        return max(stored ?? 0, live.reduce(0) { $0 + $1.entries(matching: subject.globs, values: 0).count })
+        return max(stored ?? 0, live.reduce(0) { $0 + $1.all.count { selection.matches($0.reading.series) } })
     }
 
     private func advance() async throws -> [WindowRow] {
@@ -200,11 +200,9 @@ actor WindowRows {
         let (context, findings, selection) = (history.context, findings, lens.storedSelection)
         let core = await history.core.read { $0 }
         let owners = context.owners(of: core, node: history.context.node)
-        let newest =
-            (core.latest.entries(matching: subject.globs, values: 0)
-            + core.copiedLatest.entries(matching: subject.globs, values: 0))
-            .map(\.stored.reading).filter { selection.matches($0.series) }
-            .sorted { core.ring.clock.time(of: $0.timestamp).time < core.ring.clock.time(of: $1.timestamp).time }
+        let newest: [(time: UnixTime, series: Series)] = (core.latest.all + core.copiedLatest.all)
+            .filter { selection.matches($0.reading.series) }
+            .map { (core.ring.clock.time(of: $0.reading.timestamp).time, $0.reading.series) }
         var lens = lens
         lens.nodes = subject.nodes
         lens.oldestReading = core.ring.statistics.oldest
@@ -212,9 +210,7 @@ actor WindowRows {
         lens.zone = ZoneFiles.local
         lens.storer = { log in findings.storers.withLock { $0[log] } ?? owners[log].node }
         lens.board = { context.board(of: $0.device, storedBy: owners[$1]) }
-        for series in newest.map(\.series) where series.unit != nil {
-            lens.newestUnits[Series(device: series.device, metric: series.metric)] = series.unit
-        }
+        lens.addNewestUnits(of: newest)
         let scope = await peers.ownScope()
         let archive = RingArchive(history) { [nodes = subject.nodes] log in
             nodes?.contains(owners[log].node) ?? true ? scope[log] : .nothing

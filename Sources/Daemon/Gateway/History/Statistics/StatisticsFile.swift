@@ -38,6 +38,10 @@ actor StatisticsFile: KeyValueStore {
         try await opened(creating: false)?.get(key, in: space)
     }
 
+    func get(_ keys: [String], in space: KeySpace) async throws(KeyValueError) -> [[UInt8]?] {
+        try await opened(creating: false)?.get(keys, in: space) ?? keys.map { _ in nil }
+    }
+
     func scan(_ space: KeySpace, prefix: String, after: String?, limit: Int) async throws(KeyValueError)
         -> [KeyValueEntry]
     {
