@@ -193,14 +193,16 @@ struct LoneRules {
             case .askRelay(let device):
                 questions += 1
                 if answersQuestions { answer(device, isOn: levels[device] ?? false) }
-            case .readHistory(var request):
-                let own = history.filter { $0.series == request.source.series }
-                let earlier =
-                    request.needsEarlierReading ? own.filter { $0.timestamp.wall < request.since }.suffix(1) : []
-                for reading in earlier + own.filter({ $0.timestamp.wall >= request.since }) {
-                    request.add(reading.value, quality: reading.quality, at: reading.timestamp.wall)
+            case .readHistory(var requests):
+                for (place, request) in requests.enumerated() {
+                    let own = history.filter { $0.series == request.source.series }
+                    let earlier =
+                        request.needsEarlierReading ? own.filter { $0.timestamp.wall < request.since }.suffix(1) : []
+                    for reading in earlier + own.filter({ $0.timestamp.wall >= request.since }) {
+                        requests[place].add(reading.value, quality: reading.quality, at: reading.timestamp.wall)
+                    }
                 }
-                step(.history(request))
+                step(.history(requests))
             case .askSensor: sensorQuestions.append(now.components.seconds)
             case .renewTimer: renewals.append(now.components.seconds)
             case .defaultTimer(_, let order): timerOrders.append("\(now.components.seconds) \(order)")

@@ -91,21 +91,23 @@ extension AlarmMachine {
         }
     }
 
-    /// Returns the request for the stored readings of the next window that lacks them; `nil` if none does.
+    /// Returns the requests for the next rule whose windows lack their stored readings; none if no rule has such.
     ///
     /// - Parameter downtime: See ``HistoryRequest/Refill/downtime``.
-    mutating func nextRefill(downtime: ClosedRange<Duration>?, _ step: Step) -> HistoryRequest? {
+    mutating func nextRefills(downtime: ClosedRange<Duration>?, _ step: Step) -> [HistoryRequest] {
         for index in groups.indices where groups[index].rule.window != nil {
-            guard let place: Int = groups[index].alarms.firstIndex(where: \.evidence.needsRefill) else { continue }
-            groups[index].update(place) { alarm, _ in alarm.evidence.needsRefill = false }
+            let places: [Int] = groups[index].alarms.indices.filter { groups[index].alarms[$0].evidence.needsRefill }
+            for place in places { groups[index].update(place) { alarm, _ in alarm.evidence.needsRefill = false } }
             let rule: AlarmRule = groups[index].rule
-            let alarm: Alarm = groups[index].alarms[place]
-            guard let span: Duration = rule.armedPartOfWindow(before: step.wall) else { continue }
-            let refill = HistoryRequest.Refill(
-                alarm.key, rule: rule, window: AlarmWindow(rule, on: alarm.evidence.source, step), downtime: downtime)
-            return HistoryRequest(alarm.evidence.source, for: .window(refill), span: span, at: step.timestamp)
+            guard !places.isEmpty, let span: Duration = rule.armedPartOfWindow(before: step.wall) else { continue }
+            return places.map { place in
+                let alarm: Alarm = groups[index].alarms[place]
+                let window = AlarmWindow(rule, on: alarm.evidence.source, step)
+                let refill = HistoryRequest.Refill(alarm.key, rule: rule, window: window, downtime: downtime)
+                return HistoryRequest(alarm.evidence.source, for: .window(refill), span: span, at: step.timestamp)
+            }
         }
-        return nil
+        return []
     }
 
     /// Gives a window with stored readings to its alarm, unless an edit has changed the window meanwhile.

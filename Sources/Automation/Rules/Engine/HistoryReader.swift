@@ -1,6 +1,7 @@
 import Model
 
-/// Asks the shell for stored readings, one series at a time. Windows come first, and then the rhythms of quiet sensors.
+/// Asks the shell for stored readings: first for the windows of one rule at a time, and then for the rhythm of each
+/// quiet sensor.
 struct HistoryReader: Sendable {
     /// When this process has started, and the time of the last reading that the ring had then.
     private var start: (time: Duration, lastStored: UnixTime?)?
@@ -19,25 +20,27 @@ struct HistoryReader: Sendable {
         let downtime: ClosedRange<Duration>? = start.lastStored.map {
             min(step.timestamp.sinceBoot(at: $0), start.time)...start.time
         }
-        var request: HistoryRequest? = alarms.nextRefill(downtime: downtime, step)
-        if request == nil, let source: SiteSeries = quietSeries.popLast() {
-            request = HistoryRequest(
-                source, for: .rhythm(Rhythm(), last: nil), span: Rhythm.pauseMemory, at: step.timestamp)
+        var requests: [HistoryRequest] = alarms.nextRefills(downtime: downtime, step)
+        if requests.isEmpty, let source: SiteSeries = quietSeries.popLast() {
+            requests.append(
+                HistoryRequest(source, for: .rhythm(Rhythm(), last: nil), span: Rhythm.pauseMemory, at: step.timestamp))
         }
-        guard let request else { return }
+        guard !requests.isEmpty else { return }
         isWaiting = true
-        step.directives.append(.readHistory(request))
+        step.directives.append(.readHistory(requests))
     }
 
     mutating func receive(
-        _ request: HistoryRequest, _ alarms: inout AlarmMachine, _ values: inout CurrentValues, _ step: inout Step
+        _ requests: [HistoryRequest], _ alarms: inout AlarmMachine, _ values: inout CurrentValues, _ step: inout Step
     ) {
         isWaiting = false
-        switch request.purpose {
-        case .window(let refill): alarms.adopt(refill, step)
-        case .rhythm(let rhythm, _):
-            values.setStoredRhythm(rhythm, of: request.source)
-            quietSeries.removeAll { $0 == request.source }
+        for request in requests {
+            switch request.purpose {
+            case .window(let refill): alarms.adopt(refill, step)
+            case .rhythm(let rhythm, _):
+                values.setStoredRhythm(rhythm, of: request.source)
+                quietSeries.removeAll { $0 == request.source }
+            }
         }
         requestNext(&alarms, &step)
     }

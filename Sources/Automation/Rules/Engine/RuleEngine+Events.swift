@@ -12,7 +12,7 @@ extension RuleEngine {
         /// Send it once a second while ``RuleEngine/needsRing(hasOutsiders:at:)``.
         case ring(RingSnapshot)
         /// The answer to ``Directive/readHistory(_:)``.
-        case history(HistoryRequest)
+        case history([HistoryRequest])
         /// Send it at each ``RuleTiming/faultCheckInterval``, with the conditions of all other parts of this gateway.
         /// `hasLeftCluster` is `true` once its devices were stopped on purpose.
         case faultCheck([Condition], hasLeftCluster: Bool = false)
@@ -44,9 +44,9 @@ extension RuleEngine {
         case store([Reading], isUrgent: Bool)
         /// Write the state for the next start. It replaces one that is still waiting.
         case save([UInt8], revision: UInt64)
-        /// Add the stored readings to the request, and return it as ``Event/history(_:)``, also if that fails. There is
-        /// one at a time.
-        case readHistory(HistoryRequest)
+        /// Add the stored readings to the requests, and return them as ``Event/history(_:)``, also if that fails. They
+        /// differ only in their series, and no others come before the answer.
+        case readHistory([HistoryRequest])
         /// Write the beginning or the end of an alarm to the log.
         case alarm(AlarmChange)
         /// Send device, verb and argument as a command, at most once.

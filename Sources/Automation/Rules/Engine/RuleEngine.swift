@@ -164,7 +164,7 @@ package struct RuleEngine: Sendable {
         case .nextRelays(let next): RelayRemoval.begin(keeping: next, &step)
         case .inputs(let inputs): receive(includingSiblings(inputs, step.rules), &step)
         case .ring(let ring): read(includingSiblings(ring, step.rules), &step)
-        case .history(let request): historyReader.receive(request, &alarms, &values, &step)
+        case .history(let requests): historyReader.receive(requests, &alarms, &values, &step)
         case .faultCheck(let conditions, let hasLeftCluster):
             checkFaults(beside: conditions, hasLeftCluster: hasLeftCluster, &step)
             takeTimers(step)

@@ -39,7 +39,7 @@ actor RuleRunner {
     private let commandHub: CommandHub
     private let ring: RingReader
     private let stored: StoredReadings
-    private let historyRequests: Mailbox<HistoryRequest> = Mailbox(capacity: 1, overflow: .dropOldest)
+    private let historyRequests: Mailbox<[HistoryRequest]> = Mailbox(capacity: 1, overflow: .dropOldest)
     private let ticks: Changes
     private let outbox: RuleOutbox
     /// The revision of the state that was last given to the data directory.
@@ -218,8 +218,8 @@ actor RuleRunner {
     }
 
     private func readHistory() async throws {
-        while let request = try await historyRequests.next(upTo: 1)?.first {
-            await handle(.history(await stored.answer(request)))
+        while let requests = try await historyRequests.next(upTo: 1)?.first {
+            await handle(.history(await stored.answer(requests)))
         }
     }
 
@@ -349,7 +349,7 @@ actor RuleRunner {
         case .save(let bytes, let revision):
             files.save(bytes, as: Self.file)
             saving.offer(revision)
-        case .readHistory(let request): historyRequests.offer(request)
+        case .readHistory(let requests): historyRequests.offer(requests)
         case .alarm(let change):
             log.line(change.isActive ? .warning : .notice, source: "alarm \(change.rule.name)", burst: 20, change.text)
         case .command(let words):

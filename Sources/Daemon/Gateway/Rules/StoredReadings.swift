@@ -12,35 +12,57 @@ struct StoredReadings: Sendable {
     /// A query is refused while too many others run.
     private static let attempts: Int = 6
     private static let retryPause: Duration = .seconds(10)
+    /// Nearly all sensors send within so many milliseconds. Only the others need a query of their own for their last reading
+    /// before a window.
+    private static let usualPause: Int64 = 3_600_000
 
     let history: HistoryStore
 
-    /// Returns the request with its readings, or as it was if they cannot be read.
-    func answer(_ request: HistoryRequest) async -> HistoryRequest {
+    /// Returns the requests with their readings, or as they were if those cannot be read.
+    func answer(_ requests: [HistoryRequest]) async -> [HistoryRequest] {
         for attempt in 1...Self.attempts {
             do {
-                return try await read(request)
+                return try await read(requests)
             } catch {
                 if attempt < Self.attempts, (try? await history.clock.sleep(for: Self.retryPause)) != nil { continue }
-                guard !Task.isCancelled else { break }
+                guard !Task.isCancelled, let first: SiteSeries = requests.first?.source else { break }
+                let others: String = requests.count > 1 ? " and \(requests.count - 1) more" : ""
                 history.context.log.line(
                     .warning, source: "rules",
-                    "the alarms of \(request.source) lack the readings from before the start: \(error)")
+                    "the alarms of \(first)\(others) lack the readings from before the start: \(error)")
             }
         }
-        return request
+        return requests
     }
 
-    private func read(_ empty: HistoryRequest) async throws -> HistoryRequest {
-        var request: HistoryRequest = empty
-        let globs: [Glob] = Self.metrics(of: request.source.series).map {
-            Glob("\(request.source.series.device)/\($0)")
+    private func read(_ empty: [HistoryRequest]) async throws -> [HistoryRequest] {
+        guard let first: HistoryRequest = empty.first else { return empty }
+        var requests: [HistoryRequest] = empty
+        let sources: [SiteSeries] = empty.map(\.source)
+        func add(_ reading: TimedReading, to place: Int) {
+            requests[place].add(reading.stored.reading.value, quality: reading.stored.reading.quality, at: reading.time)
         }
-        if request.needsEarlierReading {
-            try await add(QueryRequest(globs: globs, until: request.since, limit: 1), to: &request)
+        if first.needsEarlierReading {
+            for case (let place, let last?) in try await lastReadings(of: sources, before: first.since).enumerated() {
+                add(last, to: place)
+            }
         }
-        try await add(QueryRequest(globs: globs, since: request.since, limit: request.limit), to: &request)
-        return request
+        try await forEachReading(of: sources, QueryRequest(since: first.since, limit: first.limit), add)
+        return requests
+    }
+
+    private func lastReadings(of sources: [SiteSeries], before end: UnixTime) async throws -> [TimedReading?] {
+        var found = [TimedReading?](repeating: nil, count: sources.count)
+        if sources.count > 1 {
+            let recent = QueryRequest(since: UnixTime(end.rawValue - Self.usualPause), until: end)
+            try await forEachReading(of: sources, recent) { found[$1] = $0 }
+        }
+        for place in sources.indices where found[place] == nil {
+            try await forEachReading(of: [sources[place]], QueryRequest(until: end, limit: 1)) { last, _ in
+                found[place] = last
+            }
+        }
+        return found
     }
 
     /// Rules also read the numbers and booleans of a series' siblings.
@@ -48,29 +70,45 @@ struct StoredReadings: Sendable {
         [series.metric] + [Sibling.number, .flag].map { series.metric + $0.rawValue }
     }
 
-    private func add(_ query: QueryRequest, to request: inout HistoryRequest) async throws {
+    /// A question to a peer has room for few patterns.
+    private static func globs(for names: [Series]) -> [Glob] {
+        let choices: [Set<String>] = [Set(names.map(\.description)), Set(names.map { "*/" + $0.metric })]
+        return choices.first { $0.count <= StoredWindowReader.deviceLimit }?.sorted().map(Glob.init) ?? []
+    }
+
+    /// Passes each reading with a trusted time to `body`, with the place of its source. It is one query for all.
+    private func forEachReading(
+        of sources: [SiteSeries], _ range: QueryRequest, _ body: (TimedReading, _ place: Int) -> Void
+    ) async throws {
         let context: GatewayContext = history.context
-        let source: SiteSeries = request.source
-        let pages = try QueryReadings(history: history, request: query, nodes: nil)
-        let series = Self.metrics(of: source.series).map {
-            Series(device: source.series.device, metric: $0, unit: source.series.unit)
+        var places: [Series: [Int]] = [:]
+        for (place, series) in sources.map(\.series).enumerated() {
+            for metric in Self.metrics(of: series) {
+                places[Series(device: series.device, metric: metric, unit: series.unit), default: []].append(place)
+            }
         }
-        var own: [Value] = []
+        let names: [Series] = places.keys.map { Series(device: $0.device, metric: $0.metric) }
+        var query: QueryRequest = range
+        query.globs = Self.globs(for: names)
+        let pages = try QueryReadings(history: history, request: query, names: names, nodes: nil)
+        var own = [Value?](repeating: nil, count: sources.count)
+        var boards = [(node: NodeID, board: String?)?](repeating: nil, count: sources.count)
         while let page = try await pages.next() {
             let owners: LogOwners = await context.clockAndOwners.owners
-            var boards: [NodeID: String?] = [:]
-            for entry in page.readings where series.contains(entry.reading.stored.reading.series) {
-                let owner: LogOwners.Owner = owners[entry]
-                // Other boards may have a device of the same name.
-                let board: String? = boards[owner.node] ?? context.board(of: source.series.device, storedBy: owner)
-                boards[owner.node] = board
-                guard board == nil || board == source.board ?? context.names.gateway, entry.reading.isTrusted else {
-                    continue
-                }
+            for entry in page.readings where entry.reading.isTrusted {
                 let reading: Reading = entry.reading.stored.reading
-                if reading.series == source.series { own = [reading.value] }
-                guard reading.value.isReadable(among: own) else { continue }
-                request.add(reading.value, quality: reading.quality, at: entry.reading.time)
+                let owner: LogOwners.Owner = owners[entry]
+                for place in places[reading.series] ?? [] {
+                    // Other boards may have a device of the same name.
+                    if boards[place]?.node != owner.node {
+                        boards[place] = (owner.node, context.board(of: reading.series.device, storedBy: owner))
+                    }
+                    if let board = boards[place]?.board, board != sources[place].board ?? context.names.gateway {
+                        continue
+                    }
+                    if reading.series == sources[place].series { own[place] = reading.value }
+                    if reading.value.isReadable(among: own[place].map { [$0] } ?? []) { body(entry.reading, place) }
+                }
             }
         }
     }

@@ -30,7 +30,7 @@ package final class RuleRecording {
         case .nextRelays: "next relays"
         case .inputs(let inputs): "\(inputs.count) inputs"
         case .ring: "ring"
-        case .history(let request): "history of \(request.source)"
+        case .history(let requests): "history of \(requests.map(\.source))"
         case .faultCheck: "conditions"
         case .setpoints: "setpoints"
         case .relay(let device, let report): "\(device) reports \(report)"
@@ -51,7 +51,7 @@ package final class RuleRecording {
         case .send(let bytes, let peer): "send \(hash(of: bytes)) to \(peer)"
         case .store(let readings, _): "store \(readings.map { "\($0.series) \($0.value)" })"
         case .save(let bytes, let revision): "save \(hash(of: bytes)) as \(revision)"
-        case .readHistory(let request): "read \(request.source)"
+        case .readHistory(let requests): "read \(requests.map(\.source))"
         case .alarm(let change): change.text
         case .command(let words): "command \(words)"
         case .switchRelay(let device, let isOn, let isForced): "switch \(device) \(isOn), forced \(isForced)"

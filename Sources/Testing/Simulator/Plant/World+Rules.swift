@@ -26,7 +26,7 @@ final class RuleProcess {
         case message(Sensor, Double, isQueued: Bool, arrival: Int64? = nil)
         /// The last will of a sensor, or its third failed poll.
         case departure(Sensor)
-        case history(HistoryRequest)
+        case history([HistoryRequest])
         case saved([UInt8], revision: UInt64)
     }
 
@@ -135,7 +135,7 @@ extension World {
             let will: RuleInput = .ended(ValueEnd(of: device, at: timestamp(gateway)))
             step(gateway, rules: .inputs([sensor == Yard.inverter ? .unreachable(device, timestamp(gateway)) : will]))
         case .acknowledged: if !process.unread.isEmpty { readSensors(at: gateway, process, site) }
-        case .history(let request): step(gateway, rules: .history(answer(request, at: gateway)))
+        case .history(let requests): step(gateway, rules: .history(requests.map { answer($0, at: gateway) }))
         case .observed(let readings):
             step(gateway, rules: .inputs(readings.map(RuleInput.stored)))
             guard let total = readings.last(where: { $0.series.description == "derived/energy" }) else { break }
@@ -343,7 +343,7 @@ extension World {
                 let length = (site.plant.has(.slowCard, on: gateway.index) ? 8000 : 20) * SimulatedTime.millisecond
                 process.savingUntil = max(process.savingUntil + 1, time + length)
                 schedule(process.savingUntil - time, gateway, .rules(.saved(bytes, revision: revision)))
-            case .readHistory(let request): schedule(50 * SimulatedTime.millisecond, gateway, .rules(.history(request)))
+            case .readHistory(let all): schedule(50 * SimulatedTime.millisecond, gateway, .rules(.history(all)))
             case .alarm(let change): site.note("g\(gateway.index): \(change.text)")
             case .audit(let line):
                 site.note("g\(gateway.index): \(line.device) \(line.text), for \(line.source)")
