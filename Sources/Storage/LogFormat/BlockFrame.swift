@@ -190,12 +190,16 @@ package struct BlockFrame: Sendable {
     /// Calls `body` for each reading at `places`, in order, with its place and the reading, which is `nil` if its
     /// series definition is lost.
     ///
-    /// - Parameter wanted: For each series of `table`, `true` if its readings are wanted. Others are skipped, which
-    ///   costs almost nothing in cold blocks.
+    /// - Parameters:
+    ///   - wanted: For each series of `table`, `true` if its readings are wanted. Others are skipped, which costs
+    ///     almost nothing in cold blocks.
+    ///   - isTimely: Returns `false` to skip a reading before it is built.
     package func forEach(
-        _ table: SeriesTable, at places: Range<Int>, wanted: [Bool]? = nil, _ body: (Int, Reading?) -> Void
+        _ table: SeriesTable, at places: Range<Int>, wanted: [Bool]? = nil,
+        when isTimely: (Timestamp) -> Bool = { _ in true }, _ body: (Int, Reading?) -> Void
     ) throws(FormatError) {
         try forEachRow(table, at: places, wanted: wanted ?? []) { place, row in
+            if let row, !isTimely(row.timestamp(contexts[Int(row.context)])) { return }
             guard let row, let definition = table[Int(row.series)] else { return body(place, nil) }
             body(place, row.reading(of: definition.series, contexts[Int(row.context)]))
         }

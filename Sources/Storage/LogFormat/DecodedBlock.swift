@@ -10,10 +10,14 @@ struct BlockRow: Sendable {
     let context: Int32
 
     @inline(__always)
-    func reading(of series: Series, _ clock: ClockContext) -> Reading {
-        let timestamp = Timestamp(
+    func timestamp(_ clock: ClockContext) -> Timestamp {
+        Timestamp(
             boot: clock.boot, uptime: Microseconds(uptime), wallOffset: clock.wallOffset, isTrusted: clock.isTrusted)
-        return Reading(series: series, timestamp: timestamp, value: value, quality: quality, deviceTime: deviceTime)
+    }
+
+    @inline(__always)
+    func reading(of series: Series, _ clock: ClockContext) -> Reading {
+        Reading(series: series, timestamp: timestamp(clock), value: value, quality: quality, deviceTime: deviceTime)
     }
 }
 

@@ -12,8 +12,8 @@ struct StoredReadings: Sendable {
     /// A query is refused while too many others run.
     private static let attempts: Int = 6
     private static let retryPause: Duration = .seconds(10)
-    /// Nearly all sensors send within so many milliseconds. Only the others need a query of their own for their last reading
-    /// before a window.
+    /// Nearly all sensors send within so many milliseconds. Only the others need a query of their own for their last
+    /// reading before a window.
     private static let usualPause: Int64 = 3_600_000
 
     let history: HistoryStore

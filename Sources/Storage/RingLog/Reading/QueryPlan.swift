@@ -28,8 +28,8 @@ package struct QueryPlan: Sendable {
     /// From this time on, in the direction of the query, the plan lacks some blocks.
     var completeUntil: UnixTime?
 
-    /// The limit for the pages of a long answer. Each page decodes all blocks that overlap it in time, such as the daily
-    /// batches of all loggers, so pages are as large as the memory allows.
+    /// The limit for the pages of a long answer. Each page decodes all blocks that overlap it in time, such as the
+    /// daily batches of all loggers, so pages are as large as the memory allows.
     package static let largePage: Int = 65_536
 
     /// Maximum number of blocks that the plan reads.

@@ -4,7 +4,7 @@ package import Model
 
 /// Performs a ``QueryPlan`` in steps of bounded work: it reads, decodes and filters.
 ///
-/// It holds half as many readings again as the plan's limit, and one block.
+/// It holds half as many readings again as the plan's limit, and one block. Sorting copies up to the limit.
 package struct QueryScan {
     /// A step ends with the block that brings it to so many readings, or after so many blocks, as each is a read.
     private static let stepReadings: UInt64 = 65_536
@@ -56,22 +56,32 @@ package struct QueryScan {
         return nil
     }
 
+    /// No reading of another time can change the result.
+    private var remainingTimes: ClosedRange<UnixTime> {
+        // A reading beyond the cutoff shows that the result is truncated.
+        let ends: (start: UnixTime?, end: UnixTime?) = (plan.after?.time, result.isTruncated ? cutoff?.time : nil)
+        let (early, late) = plan.newestFirst ? (ends.end, ends.start) : (ends.start, ends.end)
+        let first: UnixTime = max(plan.from ?? UnixTime(.min), early ?? UnixTime(.min))
+        return first...max(first, min(plan.to ?? UnixTime(.max), late ?? UnixTime(.max)))
+    }
+
     private mutating func read(_ candidate: QueryPlan.Candidate, where matches: (Series) -> Bool) {
+        let (plan, cutoff, times) = (plan, cutoff, remainingTimes)
         do {
-            let found = try reader.readings(
-                of: candidate.log, candidate.first, candidate.end, at: candidate.place, where: matches)
-            for case (let offset, let reading?) in found {
+            try reader.select(
+                of: candidate.log, candidate.first, candidate.end, at: candidate.place, where: matches,
+                when: { times.contains(plan.clocks.time(of: $0).time) }
+            ) { offset, reading in
                 let time = plan.clocks.time(of: reading.timestamp)
                 let place = QueryPlace(time: time.time, log: candidate.log, offset: Offset(offset))
-                guard plan.includes(place) else { continue }
+                guard plan.includes(place) else { return }
                 if let cutoff, cutoff.precedes(before: place, newestFirst: plan.newestFirst) {
-                    result.isTruncated = true
-                    continue
+                    return result.isTruncated = true
                 }
                 let stored = StoredReading(log: candidate.log, offset: Offset(offset), reading: reading)
                 result.readings.append(TimedReading(stored: stored, time: time.time, isTrusted: time.isTrusted))
-                if result.readings.count - plan.limit > plan.limit / 2 { trim() }
             }
+            if result.readings.count - plan.limit > plan.limit / 2 { trim() }
         } catch {
             switch error {
             case .damaged(let reason): result.addDamage(candidate, reason)
@@ -101,26 +111,13 @@ package struct QueryScan {
         return plan.newestFirst ? candidate.latest < cutoff.time : candidate.earliest > cutoff.time
     }
 
+    /// It sorts plain keys, as readings are large and have references.
     private mutating func trim() {
-        result.readings.sortByPlace(newestFirst: plan.newestFirst)
-        guard result.readings.count >= plan.limit else { return }
-        if result.readings.count > plan.limit { result.isTruncated = true }
-        result.readings.removeLast(result.readings.count - plan.limit)
-        cutoff = result.readings.last?.place
-    }
-}
-
-extension [TimedReading] {
-    /// Sorts plain keys, and then moves each reading once, as readings are large and have references.
-    fileprivate mutating func sortByPlace(newestFirst: Bool) {
-        var keys: [(place: QueryPlace, index: Int)] = indices.map { (self[$0].place, $0) }
+        let (readings, newestFirst) = (result.readings, plan.newestFirst)
+        var keys: [(place: QueryPlace, index: Int)] = readings.indices.map { (readings[$0].place, $0) }
         keys.sort { $0.place.precedes(before: $1.place, newestFirst: newestFirst) }
-        for start in indices {
-            var target: Int = start
-            while case let source = exchange(&keys[target].index, with: target), source != start {
-                swapAt(target, source)
-                target = source
-            }
-        }
+        result.readings = keys.prefix(plan.limit).map { readings[$0.index] }
+        if keys.count > plan.limit { result.isTruncated = true }
+        if keys.count >= plan.limit { cutoff = result.readings.last?.place }
     }
 }

@@ -40,8 +40,13 @@ struct SegmentReader {
         let place: BlockPlace
         let frame: BlockFrame
         let table: SeriesTable
-        /// The readings of the wanted series, with their places in the block.
-        var chosen: [(place: Int, reading: Reading?)]?
+        /// The readings of the wanted series and times.
+        var chosen: [ChosenReading]?
+    }
+
+    private struct ChosenReading {
+        let place: Int
+        let reading: Reading
     }
 
     init(disk: any Disk, store: StoreID, geometry: Geometry, tables: [Int: SeriesTable]) {
@@ -97,27 +102,28 @@ struct SegmentReader {
         return parts
     }
 
-    /// Only readings of series that satisfy `matches`, which must be the same for all calls on one reader.
-    mutating func readings(
-        of log: LogID, _ lower: UInt64, _ upper: UInt64, at place: BlockPlace, where matches: (Series) -> Bool
-    ) throws(ReadFailure) -> [(offset: UInt64, reading: Reading?)] {
-        let chosen = try chosen(at: place, where: matches)
-        var found: [(offset: UInt64, reading: Reading?)] = []
+    /// Calls `body` for the readings of series that satisfy `matches`, which must be the same for all calls on one
+    /// reader. It decodes a block once, however many logs it has.
+    ///
+    /// - Parameter isTimely: Lets it skip readings. It must refuse all that it has refused in earlier calls.
+    mutating func select(
+        of log: LogID, _ lower: UInt64, _ upper: UInt64, at place: BlockPlace, where matches: (Series) -> Bool,
+        when isTimely: (Timestamp) -> Bool, _ body: (UInt64, Reading) -> Void
+    ) throws(ReadFailure) {
+        let chosen = try chosen(at: place, where: matches, when: isTimely)
         var start = 0
         var next = 0
         for run in chosen.runs {
             while next < chosen.readings.count, chosen.readings[next].place < start + run.count {
-                let (position, reading) = chosen.readings[next]
-                let offset = run.first.rawValue + UInt64(position - start)
-                if run.log == log, offset >= lower, offset < upper { found.append((offset, reading)) }
+                let offset = run.first.rawValue + UInt64(chosen.readings[next].place - start)
+                if run.log == log, offset >= lower, offset < upper { body(offset, chosen.readings[next].reading) }
                 next += 1
             }
             start += run.count
         }
-        return found
     }
 
-    /// The same without an array, for readers that go through each block once.
+    /// The same for readers that go through each block once. They get `nil` if the series definition is lost.
     mutating func forEach(
         of log: LogID, _ lower: UInt64, _ upper: UInt64, at place: BlockPlace, where matches: (Series) -> Bool,
         _ body: (UInt64, Reading?) -> Void
@@ -140,15 +146,17 @@ struct SegmentReader {
     }
 
     private mutating func chosen(
-        at place: BlockPlace, where matches: (Series) -> Bool
-    ) throws(ReadFailure) -> (runs: [Run], readings: [(place: Int, reading: Reading?)]) {
+        at place: BlockPlace, where matches: (Series) -> Bool, when isTimely: (Timestamp) -> Bool
+    ) throws(ReadFailure) -> (runs: [Run], readings: [ChosenReading]) {
         var block = try block(at: place)
         if let chosen = block.chosen { return (block.frame.runs, chosen) }
         let wanted = wantedSeries(of: block, matches)
-        var chosen: [(place: Int, reading: Reading?)] = []
+        var chosen: [ChosenReading] = []
         let all = 0..<block.frame.header.readings
         do {
-            try block.frame.forEach(block.table, at: all, wanted: wanted) { chosen.append(($0, $1)) }
+            try block.frame.forEach(block.table, at: all, wanted: wanted, when: isTimely) { place, reading in
+                if let reading { chosen.append(ChosenReading(place: place, reading: reading)) }
+            }
         } catch { throw Self.undecodable }
         block.chosen = chosen
         last = block

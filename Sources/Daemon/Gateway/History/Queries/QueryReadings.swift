@@ -60,7 +60,7 @@ actor QueryReadings {
     /// query with a limit holds all its readings anyway.
     private static let ownPageReadings: Int = 4096
     private static let ownPageReadingsWithLimit: Int = 32_768
-    /// The array grows by doubling, and each reading has a key while it is sorted.
+    /// A scan holds one and a half pages, their keys, and the sorted page.
     private static let largePageBytes: Int = 3 * QueryPlan.largePage * MemoryLayout<TimedReading>.stride
     private static let attemptLimit: Int = 8
 
