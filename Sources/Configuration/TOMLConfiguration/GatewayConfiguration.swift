@@ -15,7 +15,11 @@ package struct GatewayConfiguration: Hashable, Sendable {
     package var brokers: [BrokerConfiguration] = []
 
     /// In the order of the file; ids are distinct.
-    package var devices: [DeviceConfiguration] = []
+    package var devices: [DeviceConfiguration] {
+        get { deviceList.all }
+        set { deviceList = DeviceList(newValue) }
+    }
+    private var deviceList: DeviceList = .init([])
 
     /// `nil` if there is no `[cluster]`.
     package var cluster: ClusterConfiguration?
@@ -46,6 +50,9 @@ package struct GatewayConfiguration: Hashable, Sendable {
     /// What the entries of `covey.toml` name in vain, and those of the site file. One without its broker is left out.
     package internal(set) var missingNames: [MissingName] = []
     package internal(set) var missingSiteNames: [MissingName] = []
+
+    /// The element with this id, which may contain `{device}`.
+    package func device(configuredAs id: String) -> DeviceConfiguration? { deviceList[id] }
 
     init(_ document: DocumentReader, inspect: FileInspection) {
         gateway = document.section("gateway", "The identity of this gateway.", IdentityConfiguration.init)

@@ -124,9 +124,4 @@ extension GatewayConfiguration {
         if isMetered, publishes, !broker.address.isLoopback { settings.reconnect.localCap = nil }
         return settings
     }
-
-    /// The element with this id, which may contain `{device}`.
-    package func device(configuredAs id: String) -> DeviceConfiguration? {
-        devices.first { $0.id == id && $0.mqtt?.onlyDescribes != true }
-    }
 }

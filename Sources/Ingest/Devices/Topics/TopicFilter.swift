@@ -45,6 +45,7 @@ package struct TopicFilter: Hashable, Sendable {
         case "#": throw TopicFilterError("'#' is only allowed as the last level of '\(text)'")
         default: break
         }
+        guard part.utf8.contains(where: { "+#{}".utf8.contains($0) }) else { return .literal(String(part)) }
         // A broker also finds a wildcard before a combining mark.
         for wildcard in ["+", "#", "{device}", "{metric}"] where part.utf8.firstRange(of: wildcard.utf8) != nil {
             throw TopicFilterError("'\(wildcard)' must be a whole level of '\(text)', not a part of '\(part)'")

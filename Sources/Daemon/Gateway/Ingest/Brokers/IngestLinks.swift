@@ -54,20 +54,19 @@ final class IngestLinks: Sendable {
 
     /// The present routes of a broker. A reload may replace them on the same connection.
     private final class CurrentRoutes: Sendable {
-        private let routes: Mutex<[BrokerRoute]>
+        private let routes: Mutex<(all: [BrokerRoute], byFilter: [String: [RouteID]])> = Mutex(([], [:]))
 
-        init(_ routes: [BrokerRoute]) {
-            self.routes = Mutex(routes)
-        }
+        init(_ routes: [BrokerRoute]) { value = routes }
 
         var value: [BrokerRoute] {
-            get { routes.withLock(\.self) }
-            set { routes.withLock { $0 = newValue } }
+            get { routes.withLock(\.all) }
+            set {
+                let byFilter = Dictionary(newValue.map { ($0.topic.filter.subscription, [$0.id]) }, uniquingKeysWith: +)
+                routes.withLock { $0 = (newValue, byFilter) }
+            }
         }
 
-        func subscribed(by filter: String) -> [RouteID] {
-            value.filter { $0.topic.filter.subscription == filter }.map(\.id)
-        }
+        func subscribed(by filter: String) -> [RouteID] { routes.withLock { $0.byFilter[filter] ?? [] } }
     }
 
     /// The result of a reload for one broker.
