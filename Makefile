@@ -62,7 +62,7 @@ TEST_PACKAGES  := $(PORTABLE_PACKAGES) mosquitto-clients strace procps zsh fish 
 .PHONY: help run test lint build release install format bench bench-covey soak sim sim-plant power-loss arm64 deb test-deb clean setup-build setup-run setup-test lab board
 .PHONY: slow-link many-sites stamp-events power-cuts screenshots modbus-soak spreadsheets test-statistics reference test-only test-program check-example lint-scripts docs
 .PHONY: test-system setup-portable record-times transcript
-.PHONY: test-pi test-arm64 bench-messages bench-footprint bench-counts bench-stamps bench-modbus bench-traffic bench-first-view bench-page-bytes
+.PHONY: test-pi test-arm64 bench-messages bench-growth bench-footprint bench-counts bench-stamps bench-modbus bench-traffic bench-first-view bench-page-bytes
 .PHONY: test-upgrade bench-adapters lab-adapters lab-kernel lab-python board-kernel test-jobs test-gpiod2 test-all test-unit test-long test-boards test-container build-benchmarks drill fuzz
 
 define HELP
@@ -107,6 +107,7 @@ Packages and documentation:
 Benchmarks and experiments:
   make bench             the figures of Documentation/Reference/Benchmarks.md
   make bench-messages    the CPU time of a message beside a mosquitto bridge, collectd and the releases EARLIER=PACKAGE
+  make bench-growth      each query and command on a site, and on one of ten times the size; queries also beside SQLite and DuckDB
   make bench-footprint   wake-ups, CPU, memory and size beside the releases EARLIER=PACKAGE and collectd (root)
   make bench-counts      instructions and allocations for each message, by stage, beside the releases EARLIER=PACKAGE
   make bench-covey       clusters of real gateways: durable readings, takeover, repair, and membership compared with serf (root)
@@ -477,7 +478,13 @@ bench-covey: setup-test
 
 # These benchmarks measure PROGRAM, or else a new release build. The scripts that have options get OPTIONS.
 MEASURED = $(or $(PROGRAM),$(BUILD)/covey)
-bench-messages bench-footprint bench-counts bench-stamps bench-modbus bench-traffic bench-first-view bench-page-bytes: $(if $(PROGRAM),,release)
+bench-messages bench-growth bench-footprint bench-counts bench-stamps bench-modbus bench-traffic bench-first-view bench-page-bytes: \
+    $(if $(PROGRAM),,release)
+
+bench-growth:
+	$(call apt_install,python3-venv mosquitto)
+	Tests/Lab/install-python.sh "$(CACHE)/growth" Benchmarks/Growth/requirements.txt
+	"$(CACHE)/growth/bin/python" -B Benchmarks/Growth/growth.py $(MEASURED) $(OPTIONS)
 
 bench-messages:
 	$(call apt_install,$(FOOTPRINT_PACKAGES))

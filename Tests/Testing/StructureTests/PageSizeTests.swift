@@ -34,7 +34,7 @@ import Testing
         "README": 800,
         "Reference/API": 2300,
         "Reference/Alarms": 2800,
-        "Reference/Benchmarks": 6200,
+        "Reference/Benchmarks": 6300,
         "Reference/CommandLine": 2300,
         "Reference/Guarantees": 4000,
         "Reference/History": 2800,
