@@ -10,6 +10,8 @@ struct SharedBrokerTests {
     /// Most duplicates after one death: the messages that the dead gateway stored since its last report (every 250 ms),
     /// those of one commit, and those under way. The limit is generous, as the machine may be busy.
     private static let doublesPerDeath = Int(rate * 1.5)
+    /// Most messages that are only on the disk of a gateway when it dies: those of 2 s, with `acks = 1`.
+    private static let uncopiedPerDeath = Int(rate * 2)
 
     @Test("A clone of a card leaves the session of the original alone, and shows its new node id")
     func clonedCard() async throws {
@@ -55,10 +57,13 @@ struct SharedBrokerTests {
         await site.members[1].kill()
         deaths.append(site.publisher.acknowledged)
         try await loading.value
-        try await site.waitForNumbers(7200)
-        #expect(site.compare().missing == 0)
+        try await until("the survivor has uploaded all but the last messages before each death") {
+            site.missingNumbers().allSatisfy { number in
+                deaths.contains { (($0 - Self.uncopiedPerDeath)...($0 + 20)).contains(number) }
+            }
+        }
 
-        // They return, and get the messages that they missed from the broker.
+        // They return with those, and get the messages that they missed from the broker.
         try await site.members[0].start()
         try await site.members[1].start()
         try await site.waitUntilShared(by: site.members)

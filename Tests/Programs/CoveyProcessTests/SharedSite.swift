@@ -103,21 +103,29 @@ final class SharedSite: Sendable {
         try await until("the receiver has \(count) different numbers") { self.compare().distinct >= count }
     }
 
-    /// Numbers that arrived more than once, ascending.
-    func doubledNumbers() -> [Int] {
+    /// How often each number has arrived.
+    private func arrivals() -> [Int: Int] {
         var seen: [Int: Int] = [:]
         for reading in receiver.readings() {
             if case .number(let number) = reading.value { seen[Int(number), default: 0] += 1 }
         }
-        return seen.filter { $0.value > 1 }.keys.sorted()
+        return seen
+    }
+
+    /// Numbers that arrived more than once, ascending.
+    func doubledNumbers() -> [Int] {
+        arrivals().filter { $0.value > 1 }.keys.sorted()
+    }
+
+    /// Acknowledged numbers that have not arrived.
+    func missingNumbers() -> [Int] {
+        let seen = arrivals()
+        return publisher.acknowledgedNumbers.filter { seen[$0] == nil }
     }
 
     /// Counts the distinct numbers at the receiver, the acknowledged ones that are missing, and the duplicates.
     func compare() -> (distinct: Int, missing: Int, doubled: Int) {
-        var seen: [Int: Int] = [:]
-        for reading in receiver.readings() {
-            if case .number(let number) = reading.value { seen[Int(number), default: 0] += 1 }
-        }
+        let seen = arrivals()
         let missing = publisher.acknowledgedNumbers.filter { seen[$0] == nil }.count
         return (seen.count, missing, seen.values.reduce(0) { $0 + $1 - 1 })
     }
