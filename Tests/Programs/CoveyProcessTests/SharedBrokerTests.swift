@@ -38,9 +38,11 @@ struct SharedBrokerTests {
         await site.end()
     }
 
-    @Test("Each message is stored once while all gateways live; kills lose none, and returns duplicate none")
-    func killsAndReturns() async throws {
-        let site = try await SharedSite(3)
+    @Test(
+        "Each message is stored once while all gateways live; kills lose none, and returns duplicate none",
+        arguments: [1, 2])
+    func killsAndReturns(acks: Int) async throws {
+        let site = try await SharedSite(3, acks: acks)
         try await site.start()
 
         try await site.publish(1200, rate: Self.rate)
@@ -57,13 +59,14 @@ struct SharedBrokerTests {
         await site.members[1].kill()
         deaths.append(site.publisher.acknowledged)
         try await loading.value
-        try await until("the survivor has uploaded all but the last messages before each death") {
-            site.missingNumbers().allSatisfy { number in
-                deaths.contains { (($0 - Self.uncopiedPerDeath)...($0 + 20)).contains(number) }
-            }
+        func isNearDeath(_ number: Int, before count: Int) -> Bool {
+            deaths.contains { (($0 - count)...($0 + 20)).contains(number) }
+        }
+        try await until("the survivor has uploaded all that must have a copy") {
+            site.missingNumbers().allSatisfy { acks == 1 && isNearDeath($0, before: Self.uncopiedPerDeath) }
         }
 
-        // They return with those, and get the messages that they missed from the broker.
+        // They return with the rest, and get the messages that they missed from the broker.
         try await site.members[0].start()
         try await site.members[1].start()
         try await site.waitUntilShared(by: site.members)
@@ -76,9 +79,7 @@ struct SharedBrokerTests {
         // Only messages from just before a death may be there twice: the dead gateway had stored and not reported them.
         let doubled = site.doubledNumbers()
         #expect(doubled.count <= 2 * Self.doublesPerDeath)
-        let unexpected = doubled.filter { number in
-            !deaths.contains { (($0 - Self.doublesPerDeath)...($0 + 20)).contains(number) }
-        }
+        let unexpected = doubled.filter { !isNearDeath($0, before: Self.doublesPerDeath) }
         #expect(unexpected == [])
         for member in site.members {
             let status = try await member.status()

@@ -16,7 +16,9 @@ final class SharedSite: Sendable {
     static let topics = 60
 
     /// - Parameter url: The broker's address in the configuration of each gateway, given the broker's port.
-    init(_ count: Int, url: (_ gateway: Int, _ port: Int) -> String = { "127.0.0.1:\($1)" }) async throws {
+    init(_ count: Int, acks: Int = 1, url: (_ gateway: Int, _ port: Int) -> String = { "127.0.0.1:\($1)" })
+        async throws
+    {
         var template = Array("/tmp/covey-shared-XXXXXX".utf8CString)
         guard mkdtemp(&template) != nil else { throw ChildFailure(description: "no folder in /tmp can be made") }
         let directory = String(decoding: template.dropLast().map(UInt8.init(bitPattern:)), as: UTF8.self)
@@ -55,6 +57,7 @@ final class SharedSite: Sendable {
                 [storage]
                 ring_size     = "32 MiB"
                 commit_window = "100 ms"
+                acks          = \(acks)
                 [cluster]
                 listen   = "127.0.0.1:\(port)"
                 seeds    = [\(seeds.map { "\"127.0.0.1:\($0)\"" }.joined(separator: ", "))]
@@ -126,8 +129,7 @@ final class SharedSite: Sendable {
     /// Counts the distinct numbers at the receiver, the acknowledged ones that are missing, and the duplicates.
     func compare() -> (distinct: Int, missing: Int, doubled: Int) {
         let seen = arrivals()
-        let missing = publisher.acknowledgedNumbers.filter { seen[$0] == nil }.count
-        return (seen.count, missing, seen.values.reduce(0) { $0 + $1 - 1 })
+        return (seen.count, missingNumbers().count, seen.values.reduce(0) { $0 + $1 - 1 })
     }
 
     /// Number of readings that each gateway stored, by its node id.
