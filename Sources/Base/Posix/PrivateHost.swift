@@ -3,7 +3,7 @@ import Glibc
 /// Returns an address of the host that the Internet does not route: this machine, a private network, or a VPN with the
 /// shared range of RFC 6598. A machine of the local network often has a global IPv6 address as well. Blocks while it
 /// resolves a name.
-package func privateAddress(of host: String) -> (address: String, isOnlyKind: Bool)? {
+package func privateAddress(of host: String) -> (address: String, hasPublicAddress: Bool)? {
     var hints = addrinfo()
     hints.ai_socktype = CInt(SOCK_STREAM.rawValue)
     var found: UnsafeMutablePointer<addrinfo>?
@@ -14,7 +14,7 @@ package func privateAddress(of host: String) -> (address: String, isOnlyKind: Bo
     var text = [CChar](repeating: 0, count: Int(NI_MAXHOST))
     guard getnameinfo(entry.ai_addr, entry.ai_addrlen, &text, socklen_t(text.count), nil, 0, NI_NUMERICHOST) == 0
     else { return nil }
-    return (text.withUnsafeBufferPointer { String(cString: $0.baseAddress!) }, all.allSatisfy(isPrivate))
+    return (text.withUnsafeBufferPointer { String(cString: $0.baseAddress!) }, !all.allSatisfy(isPrivate))
 }
 
 private func isPrivate(_ entry: addrinfo) -> Bool {

@@ -24,11 +24,11 @@ struct PostgresTLS {
         let hosts: [String] = (value("hostaddr") ?? value("host") ?? server ?? "").split(separator: ",").compactMap {
             Address.split(String($0))?.host
         }
-        let isOpen: Bool = value("sslmode") == nil && caFile == nil
-        let local: [(address: String, isOnlyKind: Bool)] = isOpen ? hosts.compactMap(privateAddress) : []
-        isImplied = isOpen && local.count < hosts.count
-        // Without TLS, libpq must not try the global address of such a host.
-        if !isImplied, !local.allSatisfy(\.isOnlyKind) {
+        let isUnspecified: Bool = value("sslmode") == nil && caFile == nil
+        let local: [(address: String, hasPublicAddress: Bool)] = isUnspecified ? hosts.compactMap(privateAddress) : []
+        isImplied = isUnspecified && local.count < hosts.count
+        // Without TLS, libpq must not try the public address of such a host.
+        if !isImplied, local.contains(where: \.hasPublicAddress) {
             settings.append(("hostaddr", local.map(\.address).joined(separator: ",")))
         }
         if isImplied || caFile != nil { settings.append(("sslmode", "verify-full")) }
