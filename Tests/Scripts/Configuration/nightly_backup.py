@@ -4,10 +4,13 @@ import atexit
 import subprocess
 import tarfile
 
+import webhooks
 from devices import covey
 from gateways import Gateway, folder, until
 
-north = Gateway("north")
+notifications = []
+port = webhooks.serve(lambda request: notifications.append(request.body.decode()))
+north = Gateway("north", f'[[notify]]\nname = "phone"\nurl = "http://127.0.0.1:{port}/"')
 north.send("air", t=1)
 file, disk = folder / "north.toml", folder / "disk"
 original = file.read_text()
@@ -33,6 +36,7 @@ def has_readings(path):
 
 assert back_up(disk) == 1 and not disk.exists()
 assert "its disk is missing" in until("it is a fault", faults)[0]
+until("the phone is told", lambda: any("the nightly backup has failed" in text for text in notifications))
 
 disk.mkdir()
 assert [back_up(disk) for _ in range(7)] == [0] * 7

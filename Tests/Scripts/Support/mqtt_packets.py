@@ -10,6 +10,8 @@ def string(text: str) -> bytes:
 
 
 def packet(kind: int, body: bytes) -> bytes:
-    """The body must be shorter than 16 KiB."""
-    length = [len(body)] if len(body) < 128 else [len(body) % 128 + 128, len(body) // 128]
-    return bytes([kind, *length]) + body
+    header, rest = [kind], len(body)
+    while rest >= 128:
+        header.append(rest % 128 + 128)
+        rest //= 128
+    return bytes([*header, rest]) + body
