@@ -17,10 +17,11 @@ reserved: list[socket.socket] = []
 
 def free_port() -> int:
     """It stays bound, so that nothing else gets it. Servers share it by SO_REUSEADDR."""
-    reserved.append(socket.socket())
-    reserved[-1].setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-    reserved[-1].bind(("127.0.0.1", 0))
-    return int(reserved[-1].getsockname()[1])
+    holder = socket.socket()
+    holder.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+    holder.bind(("127.0.0.1", 0))
+    reserved.append(holder)
+    return int(holder.getsockname()[1])
 
 
 def until(what: str, condition: Callable[[], Result]) -> Result:
