@@ -97,7 +97,8 @@ def use_devices(board):
 
     wait_for("the announced device is read", is_announced)
     board.own_relays.client.publish("tele/gate/SENSOR", json.dumps({"DS18B20": {"Id": "0316A2794FFF", "Temperature": 5}}), qos=1)
-    wait_for("the probe has its series", lambda: board.get("/v1/probes"))
+    if board_view.knows_probes(board):
+        wait_for("the probe has its series", lambda: board.get("/v1/probes"))
     for series, (value, unit) in (LIVE_SENSORS | QUIET_SENSORS).items():
         board.measure(series, value, unit)
     board.measure("oven/power", 3_600_000, "W")

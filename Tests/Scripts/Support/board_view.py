@@ -2,6 +2,7 @@
 
 import json
 
+from gateways import program
 from histories import CONSUMPTION, MOTOR_READINGS, READINGS, RECENT_READINGS
 
 BUCKETS = ["modes", "recipes", "locks"]
@@ -59,6 +60,11 @@ def relays(board):
     return {relay["device"]: pick(relay, "wanted", "override_until_t") | {"real": board.relays.state(relay["device"])} for relay in found}
 
 
+def knows_probes(board):
+    """Only an earlier release may lack them."""
+    return board.program == program or board.call("GET", "/v1/probes")[0].status != 404
+
+
 def look(board, tokens, aspects=None):
     """Returns the view, or only its `aspects`. `tokens` has the token of each phone."""
     finders = {
@@ -85,6 +91,8 @@ def look(board, tokens, aspects=None):
         "consumption": lambda: consumption(board),
         "readings": lambda: recent_readings(board),
     }
+    if not knows_probes(board):
+        del finders["probes"]
     return {aspect: find() for aspect, find in finders.items() if aspects is None or aspect in aspects}
 
 
