@@ -135,7 +135,7 @@ struct RuleGoldenTests {
         #expect(try SavedRules(from: &file).encoded == saved.encoded)
 
         var reader = ByteReader(try bytes("0164016d0175010162c03e0101000000000000f83f01f02e"))
-        let evidence = try AlarmEvidence(from: &reader, offset: .zero)
+        let evidence = try EvidenceReport(from: &reader, offset: .zero)
         #expect(evidence.source == source)
         #expect(evidence.heardAt == .seconds(4))
         let state = RuleMessage.State(
@@ -241,9 +241,9 @@ struct RuleGoldenTests {
     @Test func `the deaf times at the end of a state`() throws {
         let hex = "0164016d0175010162c03e0101000000000000f83f01f02e"
         var reader = ByteReader(try bytes(hex))
-        let evidence = try AlarmEvidence(from: &reader, offset: .zero)
+        let evidence = try EvidenceReport(from: &reader, offset: .zero)
         var deaf = evidence
-        deaf.discountSilence(by: .seconds(5))
+        deaf.deafTime = .seconds(5)
         let state = RuleMessage.State(saved: SavedRules(), evidence: [(DutyID(7), [evidence]), (DutyID(8), [deaf])])
         let body = golden(state.encoded, "0100000002070000000000000001\(hex)080000000000000001\(hex)0000000200904e")
         let header = try bytes("010800000000000000d08c0100")

@@ -127,7 +127,7 @@ import Testing
         bytes.append(optional: now - .seconds(800)) { $0.append(duration: $1) }
         var reader = ByteReader(bytes)
         let state = RuleMessage.State(
-            saved: SavedRules(), evidence: [(LoneRules.duty("a"), [try AlarmEvidence(from: &reader, offset: .zero)])])
+            saved: SavedRules(), evidence: [(LoneRules.duty("a"), [try EvidenceReport(from: &reader, offset: .zero)])])
         rules.step(.message(RuleMessage.header(.state, run: 7, now: now) + [0] + state.encoded, from: "south"))
         rules.run(700)
         #expect(rules.machine.ignoredMessages == 0 && rules.log.map { String($0.prefix(4)) } == ["1400"])

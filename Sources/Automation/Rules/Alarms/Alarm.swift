@@ -29,10 +29,11 @@ struct Alarm: Sendable {
     /// Returns the state that the alarm should have at `time`: that of its evidence, as far as the conditions of its
     /// rule admit it.
     mutating func verdict(
-        _ rule: AlarmRule, _ conditions: inout AlarmConditions, announced: AlarmState, at time: Duration, _ step: Step
+        _ rule: AlarmRule, _ conditions: inout AlarmConditions, announced: AlarmState, at time: Duration,
+        _ values: CurrentValues, _ step: Step
     ) -> AlarmState {
         let heardUntil: Duration = step.heardUntil(evidence.source)
-        let verdict: AlarmState = evidence.verdict(rule, announced: announced, at: time, heardUntil: heardUntil)
+        let verdict: AlarmState = evidence.verdict(rule, values, announced: announced, at: time, heardUntil: heardUntil)
         guard rule.hasConditions, verdict != .normal else { return verdict }
         if conditions.isDisarmed { return .normal }
         if verdict == .beyondLimit, conditions.isOutdated(readingOf: evidence.lastSignOfLife, by: rule, at: time) {
@@ -59,19 +60,23 @@ struct Alarm: Sendable {
     ///
     /// - Parameter lacksInput: `true` if the series is derived, and lacks one of its inputs. That may be the probe
     ///   which has raised the alarm.
-    func change(to state: AlarmState, _ rule: AlarmRule, _ conditions: AlarmConditions, lacksInput: Bool, _ step: Step)
-        -> AlarmChange
-    {
+    func change(
+        to state: AlarmState, _ rule: AlarmRule, _ conditions: AlarmConditions, lacksInput: Bool,
+        _ values: CurrentValues, _ step: Step
+    ) -> AlarmChange {
+        let value: AlarmEvidence.Compared? = state == .silent ? nil : evidence.compared(by: rule, values)
         var detail: String
         if state == .silent {
             detail = "is silent for \(rule.silence?.text ?? "")"
         } else {
-            detail = conditions.disarmingCause ?? evidence.detail(rule, isBeyond: state == .beyondLimit, now: step.now)
+            detail =
+                conditions.disarmingCause
+                ?? evidence.detail(of: value, rule, isBeyond: state == .beyondLimit, now: step.now)
         }
         if lacksInput { detail += ", and lacks an input" }
         return AlarmChange(
             rule: rule, series: key.subject, isActive: state != .normal, detail: detail,
-            measurement: state == .silent ? nil : evidence.measurement(rule), title: title(step),
+            measurement: value.map { evidence.measurement(of: $0, rule) }, title: title(step),
             isFromStoredValue: state == .beyondLimit && evidence.stored != nil)
     }
 
@@ -85,9 +90,9 @@ struct Alarm: Sendable {
     }
 
     /// Gets a sign that the current value still holds. The next tick draws the verdict.
-    mutating func confirm(_ current: Observation, by rule: AlarmRule, _ step: Step) {
+    mutating func confirm(_ current: Observation, after previous: Observation?, by rule: AlarmRule, _ step: Step) {
         guard rule.hasThreshold else { return }
-        evidence.confirm(current, by: rule, mayBeMissed: step.index.alarm(key) == nil, step)
+        evidence.confirm(current, after: previous, by: rule, mayBeMissed: step.index.alarm(key) == nil, step)
     }
 
     /// Adds the running timers of an alarm that is not active. The time in which `when` or a schedule has disarmed it
@@ -97,7 +102,7 @@ struct Alarm: Sendable {
     ///   worth its wear: a sound sensor is always in some silence.
     func addTimers(
         to timers: inout SavedTimers, _ rule: AlarmRule, _ conditions: AlarmConditions, isFinal: Bool,
-        _ isolation: Isolation, at timestamp: Timestamp
+        _ values: CurrentValues, _ isolation: Isolation, at timestamp: Timestamp
     ) {
         let now: Duration = timestamp.sinceBoot
 
@@ -108,7 +113,7 @@ struct Alarm: Sendable {
             return SavedTimer(duty: key.duty, subject: key.subject, elapsed: elapsed, savedAt: timestamp.wall)
         }
 
-        if evidence.isRingOutdated(for: rule) {
+        if evidence.isRingOutdated(for: rule, values) {
             timers.outdatedValues.append(
                 SavedTimer(duty: key.duty, subject: key.subject, elapsed: .zero, savedAt: timestamp.wall))
         }

@@ -23,7 +23,10 @@ struct AlarmGroup: Sendable {
     /// - Parameters:
     ///   - old: The group whose timers and windows go on; `nil` for a new rule.
     ///   - hasOtherScope: `true` if the gateway has just joined or left a site.
-    init(_ configured: RuleSet.Alarm, continuing old: AlarmGroup?, hasOtherScope: Bool, _ step: Step) {
+    init(
+        _ configured: RuleSet.Alarm, continuing old: AlarmGroup?, hasOtherScope: Bool, _ values: CurrentValues,
+        _ step: Step
+    ) {
         duty = configured.duty
         rule = configured.rule
         since = old?.since ?? step.now
@@ -38,7 +41,7 @@ struct AlarmGroup: Sendable {
             else { continue }
             alarm.evidence.source = source
             alarm.evidence.followCorrections(step)
-            if old.rule != rule { alarm.evidence.adapt(to: rule, from: old.rule, now: step.now) }
+            if old.rule != rule { alarm.evidence.adapt(to: rule, from: old.rule, values, now: step.now) }
             add(Alarm(key, ruleName: rule.name, evidence: alarm.evidence, step.rules))
         }
     }
@@ -87,10 +90,10 @@ struct AlarmGroup: Sendable {
     }
 
     /// Adopts a rule that differs only in the limits which it reads from a bucket.
-    mutating func setLimits(of new: AlarmRule, now: Duration) {
+    mutating func setLimits(of new: AlarmRule, _ values: CurrentValues, now: Duration) {
         guard new != rule else { return }
         let old: AlarmRule = exchange(&rule, with: new)
-        updateAll { alarm, rule in alarm.evidence.adapt(to: rule, from: old, now: now) }
+        updateAll { alarm, rule in alarm.evidence.adapt(to: rule, from: old, values, now: now) }
     }
 
     // MARK: Readings
@@ -99,12 +102,13 @@ struct AlarmGroup: Sendable {
     ///
     /// - Parameter isCurrent: `false` for a confirmation of a value that is no longer the current one.
     mutating func observe(
-        _ reading: Observation, at place: Int, isCurrent: Bool, _ announcer: inout AlarmAnnouncer, _ step: inout Step
+        _ reading: Observation, _ change: ValueChange, at place: Int, isCurrent: Bool, _ values: CurrentValues,
+        _ announcer: inout AlarmAnnouncer, _ step: inout Step
     ) {
-        guard alarms[place].evidence.accepts(reading, now: step.now) else { return }
+        guard alarms[place].evidence.accepts(reading, after: change.previous, now: step.now) else { return }
         if reading.kind.isConfirmation {
             if reading.kind == .repeated { alarms[place].evidence.repeated(at: reading.time) }
-            if isCurrent { alarms[place].confirm(reading, by: rule, step) }
+            if isCurrent { alarms[place].confirm(reading, after: change.previous, by: rule, step) }
             return
         }
         // The value of a condition may come later in the same message, so a rule with conditions waits for the tick.
@@ -114,11 +118,11 @@ struct AlarmGroup: Sendable {
             alarms[place].evidence.isRecalled(reading, now: step.now)
             && alarms[place].announcedState(under: rule, step) == .silent
         let mayBeMissed: Bool = !decidesNow && !step.facts.index.isActive(alarms[place].key)
-        alarms[place].evidence.observe(reading, by: rule, mayBeMissed: mayBeMissed, step)
+        alarms[place].evidence.observe(reading, change, by: rule, mayBeMissed: mayBeMissed, step)
         guard decidesNow, let due: Duration = Self.deadline(of: &alarms[place], by: rule, announcer, step),
             due <= max(step.now, reading.time)
         else { return }
-        evaluate(place, at: precedesSilence ? step.now : reading.time, &announcer, &step)
+        evaluate(place, at: precedesSilence ? step.now : reading.time, values, &announcer, &step)
     }
 
     // MARK: Time
@@ -138,12 +142,14 @@ struct AlarmGroup: Sendable {
 
     /// Evaluates the alarms that are due. Returns the earliest time at which one needs a verdict without a further
     /// reading; `nil` for never.
-    mutating func evaluateDueAlarms(_ announcer: inout AlarmAnnouncer, _ step: inout Step) -> Duration? {
+    mutating func evaluateDueAlarms(_ values: CurrentValues, _ announcer: inout AlarmAnnouncer, _ step: inout Step)
+        -> Duration?
+    {
         var earliest: Duration? = followsTime ? step.now : nil
         for place in alarms.indices where step.rules.isSite || step.decides(alarms[place]) {
             guard let due: Duration = Self.deadline(of: &alarms[place], by: rule, announcer, step) else { continue }
             earliest = earliest.orEarlier(due)
-            if due <= step.now { evaluate(place, at: step.now, &announcer, &step) }
+            if due <= step.now { evaluate(place, at: step.now, values, &announcer, &step) }
         }
         return alarms.isEmpty ? earliest.orEarlier(evaluateAbsence(&announcer, &step)) : earliest
     }
@@ -171,29 +177,30 @@ struct AlarmGroup: Sendable {
 
     /// Compares the verdict of an alarm with the fact set, and announces the difference.
     private mutating func evaluate(
-        _ place: Int, at time: Duration, _ announcer: inout AlarmAnnouncer, _ step: inout Step
+        _ place: Int, at time: Duration, _ values: CurrentValues, _ announcer: inout AlarmAnnouncer, _ step: inout Step
     ) {
         assert(step.decides(alarms[place]), "alarm \(rule.name) is evaluated by a gateway that does not own it")
         if let missed: AlarmChange = alarms[place].takeMissedBeginning(rule, &conditions, step) {
             announcer.raise(missed, alarms[place].key, of: alarms[place].evidence.source, as: .beyondLimit, &step)
         }
         let announced: AlarmState = alarms[place].announcedState(under: rule, step)
-        let verdict: AlarmState = alarms[place].verdict(rule, &conditions, announced: announced, at: time, step)
+        let verdict: AlarmState = alarms[place].verdict(rule, &conditions, announced: announced, at: time, values, step)
         if verdict != announced {
-            announce(verdict, after: announced, of: alarms[place], &announcer, &step)
+            announce(verdict, after: announced, of: alarms[place], values, &announcer, &step)
         } else if step.index.alarm(alarms[place].key)?.isCommandWaiting == true, alarms[place].evidence.isLive {
             announcer.sendWaitingCommand(of: alarms[place].key, by: rule, &step)
         }
     }
 
     private func announce(
-        _ state: AlarmState, after announced: AlarmState, of alarm: Alarm, _ announcer: inout AlarmAnnouncer,
+        _ state: AlarmState, after announced: AlarmState, of alarm: Alarm, _ values: CurrentValues,
+        _ announcer: inout AlarmAnnouncer,
         _ step: inout Step
     ) {
         let source: SiteSeries = alarm.evidence.source
         let lacksInput: Bool =
             source.series.device == .derived && announcer.incompleteResults.contains(source.series.metric)
-        var change: AlarmChange = alarm.change(to: state, rule, conditions, lacksInput: lacksInput, step)
+        var change: AlarmChange = alarm.change(to: state, rule, conditions, lacksInput: lacksInput, values, step)
         let grouping = SilenceGrouping(silence: rule.silence ?? .zero)
         switch state {
         case .normal:

@@ -50,7 +50,7 @@ enum AlarmHandling {
     // MARK: Time
 
     /// Ends silences, and repeats and escalates the alarms that nobody has acknowledged.
-    static func tick(_ alarms: AlarmMachine, _ step: inout Step) {
+    static func tick(_ alarms: AlarmMachine, _ values: CurrentValues, _ step: inout Step) {
         step.remove(step.index.silences.filter { step.age(of: $0.entry) >= $0.content.length }.map(\.entry))
         step.remove(step.index.events.dropLast(historyLimit).map(\.entry))
         // The other part of a partition may have ended the alarm.
@@ -72,13 +72,13 @@ enum AlarmHandling {
         for (entry, alarm) in open {
             guard let rule: AlarmRule = known[alarm.key.duty] else { continue }
             let isDue: Bool = dueKeys.contains(alarm.key) || alarm.isSilence && silentRules.contains(alarm.key.duty)
-            tend(alarm, entry, by: rule, isReminderDue: isDue, alarms, &step)
+            tend(alarm, entry, by: rule, isReminderDue: isDue, alarms, values, &step)
         }
     }
 
     private static func tend(
         _ alarm: ActiveAlarm, _ entry: FactSet.Entry, by rule: AlarmRule, isReminderDue: Bool, _ alarms: AlarmMachine,
-        _ step: inout Step
+        _ values: CurrentValues, _ step: inout Step
     ) {
         let key = alarm.key
         let withheld = step.index.mark(.withheld, of: key)
@@ -107,7 +107,7 @@ enum AlarmHandling {
         guard !recipients.isEmpty else { return }
         var message: NotificationMessage = alarm.message
         var age: String = "\(step.age(of: entry).wholeUnits.text) ago"
-        if !alarm.isSilence, let present: NotificationMessage = alarms.presentMessage(about: key, step),
+        if !alarm.isSilence, let present: NotificationMessage = alarms.presentMessage(about: key, values, step),
             present.value != message.value
         {
             message = present

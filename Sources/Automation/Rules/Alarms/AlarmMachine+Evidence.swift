@@ -10,16 +10,19 @@ extension AlarmMachine {
     /// Gives a new reading, a confirmation or the end of a value to its alarms.
     ///
     /// - Parameter isCurrent: `false` for a confirmation of a value that is no longer the current one.
-    mutating func observe(_ reading: Observation, for duties: [DutyID], isCurrent: Bool, _ step: inout Step) {
+    mutating func observe(
+        _ reading: Observation, _ change: ValueChange, for duties: [DutyID], isCurrent: Bool, _ values: CurrentValues,
+        _ step: inout Step
+    ) {
         if reading.kind.isConfirmation || reading.kind == .ended { followInWindows(reading, for: duties, step) }
         if reading.kind == .ended { return loseValue(of: reading.source, at: reading.time, step) }
         for index in groups.indices where duties.contains(groups[index].duty) {
             if step.isOfRelay(reading.series), !groups[index].matches(reading.source, step) { continue }
             let isTooOld: Bool = step.now - reading.time > groups[index].rule.maximumAge
             if isTooOld, !reading.kind.isConfirmation {
-                observeHistory(reading, for: [groups[index].duty], step)
+                observeHistory(reading, change, for: [groups[index].duty], values, step)
             } else if let place: Int = place(of: reading.source, in: index, step) {
-                groups[index].observe(reading, at: place, isCurrent: isCurrent, &announcer, &step)
+                groups[index].observe(reading, change, at: place, isCurrent: isCurrent, values, &announcer, &step)
             }
         }
     }
@@ -38,21 +41,23 @@ extension AlarmMachine {
     }
 
     /// Returns the message of an active alarm with its present value; `nil` if it has none.
-    func presentMessage(about key: AlarmKey, _ step: Step) -> NotificationMessage? {
+    func presentMessage(about key: AlarmKey, _ values: CurrentValues, _ step: Step) -> NotificationMessage? {
         guard let group: AlarmGroup = groups.first(where: { $0.duty == key.duty }),
             let alarm: Alarm = group.place(of: key.subject).map({ group.alarms[$0] }), alarm.evidence.isLive,
-            alarm.evidence.isViolated(group.rule), !alarm.evidence.hasValueEnded
+            alarm.evidence.isViolated(group.rule, values), !alarm.evidence.hasValueEnded
         else { return nil }
-        return alarm.change(to: .beyondLimit, group.rule, group.conditions, lacksInput: false, step)
+        return alarm.change(to: .beyondLimit, group.rule, group.conditions, lacksInput: false, values, step)
             .message(now: step.now, wall: step.wall)
     }
 
     // MARK: Stored values
 
     /// Gives the alarms a reading that is too old to be current, or that waits for the end of its burst.
-    mutating func observeHistory(_ reading: Observation, for duties: [DutyID], _ step: Step) {
+    mutating func observeHistory(
+        _ reading: Observation, _ change: ValueChange, for duties: [DutyID], _ values: CurrentValues, _ step: Step
+    ) {
         updateLimitAlarms(of: reading.source, for: duties, step) { alarm, rule in
-            alarm.evidence.observeHistory(reading, by: rule, step)
+            alarm.evidence.observeHistory(reading, change, by: rule, values, step)
         }
     }
 
@@ -87,7 +92,7 @@ extension AlarmMachine {
             }
             guard let current: Observation = values[source]?.current else { return }
             if current.kind == .ended { return alarm.evidence.loseValue(at: step.now, by: rule) }
-            if step.now - current.time <= rule.maximumAge { alarm.confirm(current, by: rule, step) }
+            if step.now - current.time <= rule.maximumAge { alarm.confirm(current, after: nil, by: rule, step) }
         }
     }
 
@@ -111,11 +116,11 @@ extension AlarmMachine {
     }
 
     /// Gives a window with stored readings to its alarm, unless an edit has changed the window meanwhile.
-    mutating func adopt(_ refill: HistoryRequest.Refill, _ step: Step) {
+    mutating func adopt(_ refill: HistoryRequest.Refill, _ values: CurrentValues, _ step: Step) {
         guard let index: Int = groups.firstIndex(where: { $0.duty == refill.key.duty }),
             groups[index].rule.hasSameWindow(as: refill.rule), let place = groups[index].place(of: refill.key.subject)
         else { return }
-        groups[index].update(place) { alarm, rule in alarm.evidence.adopt(refill, by: rule, step) }
+        groups[index].update(place) { alarm, rule in alarm.evidence.adopt(refill, by: rule, values, step) }
     }
 
     // MARK: Gaps
@@ -139,14 +144,17 @@ extension AlarmMachine {
     // MARK: Peers
 
     /// Adds the evidence of a peer.
-    mutating func merge(_ lists: [(duty: DutyID, evidence: [AlarmEvidence])], _ step: Step) {
+    mutating func merge(
+        _ lists: [(duty: DutyID, evidence: [EvidenceReport])], _ values: inout CurrentValues, _ step: Step
+    ) {
         for (duty, evidence) in lists {
             guard let index: Int = groups.firstIndex(where: { $0.duty == duty }) else { continue }
             for other in evidence where groups[index].matches(other.source, step) && step.rules.exists(other.source) {
                 guard step.rules.isCommon(other.source), let place: Int = place(of: other.source, in: index, step)
                 else { continue }
                 groups[index].update(place) { alarm, rule in
-                    alarm.evidence.merge(other, by: rule, heardUntil: step.heardUntil(other.source), now: step.now)
+                    alarm.evidence.merge(
+                        other, by: rule, &values, heardUntil: step.heardUntil(other.source), now: step.now)
                 }
             }
         }

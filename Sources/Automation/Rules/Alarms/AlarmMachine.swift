@@ -54,13 +54,17 @@ struct AlarmMachine: Sendable {
     /// Returns the running timers of the alarms that are not active, so that they can be saved.
     ///
     /// - Parameter isFinal: `true` at a stop, which also saves the timers that have only just begun.
-    func timers(of gateway: String, isFinal: Bool, _ index: FactIndex, _ isolation: Isolation, at timestamp: Timestamp)
+    func timers(
+        of gateway: String, isFinal: Bool, _ values: CurrentValues, _ index: FactIndex, _ isolation: Isolation,
+        at timestamp: Timestamp
+    )
         -> SavedTimers
     {
         var timers = SavedTimers()
         for group in groups {
             for alarm in group.alarms where index.alarm(alarm.key) == nil && [nil, gateway].contains(alarm.key.owner) {
-                alarm.addTimers(to: &timers, group.rule, group.conditions, isFinal: isFinal, isolation, at: timestamp)
+                alarm.addTimers(
+                    to: &timers, group.rule, group.conditions, isFinal: isFinal, values, isolation, at: timestamp)
             }
         }
         return timers
@@ -77,10 +81,13 @@ struct AlarmMachine: Sendable {
     }
 
     /// Returns the evidence of each common series, to be sent to the peers.
-    func evidence(_ step: Step) -> [(duty: DutyID, evidence: [AlarmEvidence])] {
+    func evidence(_ values: CurrentValues, _ step: Step) -> [(duty: DutyID, evidence: [EvidenceReport])] {
         groups.map { group in
-            let all: [AlarmEvidence] = group.alarms.filter(\.key.isCommon).map(\.evidence)
-            return (group.duty, all.map { $0.including(deafnessSince: step.heardUntil($0.source), now: step.now) })
+            let reports: [EvidenceReport] = group.alarms.filter(\.key.isCommon).map {
+                $0.evidence.report(
+                    by: group.rule, values, heardUntil: step.heardUntil($0.evidence.source), now: step.now)
+            }
+            return (group.duty, reports)
         }
     }
 
@@ -92,7 +99,9 @@ struct AlarmMachine: Sendable {
     ///   - recalled: The series in the ring. They are watched from now on.
     ///   - stored: The metrics of the alarms that are active by the ring.
     ///   - wasSite: `true` if the former rules were those of a site.
-    mutating func setRules(recalled: [SiteSeries], stored: Set<String>, wasSite: Bool, _ step: inout Step) {
+    mutating func setRules(
+        recalled: [SiteSeries], stored: Set<String>, wasSite: Bool, _ values: CurrentValues, _ step: inout Step
+    ) {
         announcer.restore(stored: stored)
         isOverLimit = false
         let earlier: [AlarmGroup] = exchange(&groups, with: [])
@@ -107,7 +116,8 @@ struct AlarmMachine: Sendable {
                 announcer.newNames[renamed.duty] = new.rule.name
                 predecessor = renamed
             }
-            groups.append(AlarmGroup(new, continuing: predecessor, hasOtherScope: wasSite != step.rules.isSite, step))
+            groups.append(
+                AlarmGroup(new, continuing: predecessor, hasOtherScope: wasSite != step.rules.isSite, values, step))
         }
         watch(recalled, step)
         followScope(&step)
@@ -115,10 +125,10 @@ struct AlarmMachine: Sendable {
     }
 
     /// Adopts the limits that have changed in a bucket.
-    mutating func setLimits(_ step: Step) {
+    mutating func setLimits(_ values: CurrentValues, _ step: Step) {
         assert(groups.map(\.duty) == step.rules.alarms.map(\.duty), "the alarms differ from those of the rules")
         for (index, new) in zip(groups.indices, step.rules.alarms) {
-            groups[index].setLimits(of: new.rule, now: step.now)
+            groups[index].setLimits(of: new.rule, values, now: step.now)
         }
     }
 
@@ -183,7 +193,7 @@ struct AlarmMachine: Sendable {
         guard step.isInformed || !step.rules.isSite else { return }
         for (entry, active) in step.index.alarms { review(active, raisedBy: entry.author, &step) }
         for index in groups.indices where groups[index].isOwned(step) {
-            deadline = deadline.orEarlier(groups[index].evaluateDueAlarms(&announcer, &step))
+            deadline = deadline.orEarlier(groups[index].evaluateDueAlarms(values, &announcer, &step))
         }
         step.facts.commit()
         announcer.endStoredAlarms(&step)

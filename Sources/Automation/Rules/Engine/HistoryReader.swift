@@ -36,7 +36,7 @@ struct HistoryReader: Sendable {
         isWaiting = false
         for request in requests {
             switch request.purpose {
-            case .window(let refill): alarms.adopt(refill, step)
+            case .window(let refill): alarms.adopt(refill, values, step)
             case .rhythm(let rhythm, _):
                 values.setStoredRhythm(rhythm, of: request.source)
                 quietSeries.removeAll { $0 == request.source }

@@ -111,8 +111,8 @@ extension RuleEngine {
             guard last.time < time, last.value != reading.value else { return }
         }
         doubt(reading.series.metric, of: reading.series.device, until: step.now, &step)
-        values.noteContradiction(of: source, at: time)
         let retained = Observation(source: source, value: reading.value, time: time, kind: .undated)
+        values.noteContradiction(retained)
         alarms.observeRetained(retained, for: interests.match(reading.series, step.rules).duties, step)
     }
 

@@ -40,11 +40,14 @@ extension RuleEngine {
         if !observation.kind.isConfirmation || values[entry.source]?.current?.number == nil {
             derivation.inputWillChange(at: observation.time, for: match.duties, values)
         }
+        let previous: Observation? = match.duties.isEmpty ? nil : values.lastValue(of: entry.source, named: match.name)
         values.observe(entry, named: match.name)
+        if match.concernsRelays { hasNewValues = true }
+        guard !match.duties.isEmpty else { return match }
+        let change = ValueChange(previous: previous, last: values.lastValue(of: entry.source, named: match.name))
         let isCurrent: Bool =
             !observation.kind.isConfirmation || values[entry.source]?.current?.time == observation.time
-        alarms.observe(observation, for: match.duties, isCurrent: isCurrent, &step)
-        if match.concernsRelays { hasNewValues = true }
+        alarms.observe(observation, change, for: match.duties, isCurrent: isCurrent, values, &step)
         return match
     }
 
@@ -58,7 +61,12 @@ extension RuleEngine {
 
     mutating func observeHistory(_ history: [Observation], _ step: Step) {
         for reading in history {
-            alarms.observeHistory(reading, for: interests.match(reading.series, step.rules).duties, step)
+            let match: Interests.Match = interests.match(reading.series, step.rules)
+            guard !match.duties.isEmpty else { continue }
+            let previous: Observation? = values.lastValue(of: reading.source, named: match.name)
+            values.observeLate(reading)
+            let change = ValueChange(previous: previous, last: values.lastValue(of: reading.source, named: match.name))
+            alarms.observeHistory(reading, change, for: match.duties, values, step)
         }
     }
 

@@ -59,7 +59,7 @@ extension RuleEngine {
         if interests.set(state.interests, of: peer, knownPeers: step.duties.knownPeers) {
             forgetUnreadValues(step.rules)
         }
-        alarms.merge(state.evidence, step)
+        alarms.merge(state.evidence, &values, step)
         derivation.merge(state.saved.totals, step)
         let earlier = step.index
         let revision = step.facts.revision
@@ -75,7 +75,7 @@ extension RuleEngine {
         let due = exchange.takeDue(now: now)
         guard !due.isEmpty else { return [] }
         var content = RuleMessage.State(
-            saved: savedRules, evidence: alarms.evidence(step), interests: interests.own,
+            saved: savedRules, evidence: alarms.evidence(values, step), interests: interests.own,
             clock: rules.isSite ? clock.offer(at: step.timestamp) : nil)
         content.ages = facts.agesForPeers(now: now)
         let state = content.encoded

@@ -23,7 +23,7 @@ extension RuleEngine {
         for observation in recalled.sorted(by: { $0.time > $1.time }) {
             derivation.recall(observation, values, step)
             let match = interests.match(observation.series, step.rules)
-            guard match.isWanted, values[observation.source] == nil, step.rules.exists(observation.source) else {
+            guard match.isWanted, values.lacks(stored: observation), step.rules.exists(observation.source) else {
                 continue
             }
             derivation.inputWillChange(at: step.now, for: match.duties, values)

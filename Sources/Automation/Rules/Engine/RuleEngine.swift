@@ -209,6 +209,7 @@ package struct RuleEngine: Sendable {
         interests.setRules(new)
         questions.noteNewRules()
         values.firstValuesDueAt = (startedAt ?? step.now) + (new.isInCrashLoop ? .zero : RuleTiming.answerTime)
+        values.isSite = new.isSite
         values.traits = { new.traits(of: $0) }
         let ring = includingSiblings(ring, new)
         observer.setRules(step.rules, now: step.now)
@@ -220,7 +221,7 @@ package struct RuleEngine: Sendable {
         values.keepSeries { $0.board == nil || new.isSite && new.exists($0) }
         forgetUnreadValues(step.rules)
         let recalled = observer.recalled(from: ring, gateway: name, at: step.timestamp)
-        alarms.setRules(recalled: recalled.map(\.source), stored: ring.ownAlarms, wasSite: old.isSite, &step)
+        alarms.setRules(recalled: recalled.map(\.source), stored: ring.ownAlarms, wasSite: old.isSite, values, &step)
         recall(recalled, from: ring, step)
         historyReader.noteStart(ring, step)
         exchange.markChanged()
@@ -231,14 +232,14 @@ package struct RuleEngine: Sendable {
         step.setpoints = texts
         step.rules.readLimits(from: texts, after: old)
         observer.setLimits(step.rules)
-        alarms.setLimits(step)
+        alarms.setLimits(values, step)
     }
 
     /// - Parameter isFinal: `true` at a stop.
     func runningTimers(isFinal: Bool, _ index: FactIndex, _ isolation: Isolation, at timestamp: Timestamp)
         -> SavedTimers
     {
-        var running: SavedTimers = alarms.timers(of: name, isFinal: isFinal, index, isolation, at: timestamp)
+        var running: SavedTimers = alarms.timers(of: name, isFinal: isFinal, values, index, isolation, at: timestamp)
         running.devices = values.silences.saved(isFinal: isFinal)
         return running
     }
@@ -278,7 +279,7 @@ package struct RuleEngine: Sendable {
         historyReader.requestNext(&alarms, &step)
         guard step.isInformed else { return }
         questions.tick(values, &step)
-        AlarmHandling.tick(alarms, &step)
+        AlarmHandling.tick(alarms, values, &step)
         let diagnosis = diagnosis(step.rules, step.isolation, step.index)
         faults.tick(faultRecorder, diagnosis, &step)
         outbox.review(&step)

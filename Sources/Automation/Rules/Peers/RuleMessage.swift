@@ -40,7 +40,7 @@ extension SavedRules {
 /// | kind | rest | trailer |
 /// |---|---|---|
 /// | 0, new readings | a list; each: series, value, time, and a list of duties, which is sent empty and ignored | a byte for the ``Observation/Kind`` of each; the optional ``Observation/actual`` of each, unless none has one |
-/// | 1, state | a byte that is 1 to ask for an answer; ``SavedRules``; a list of duties, each with a list of ``AlarmEvidence`` | a list of ``Interest``s, each a byte and a text; optionally the wall clock, and a byte that is 1 if that is the sender's own; a list of ``EntryAge``s; a list with the ``AlarmEvidence/deafTime`` of each evidence, unless all are 0 |
+/// | 1, state | a byte that is 1 to ask for an answer; ``SavedRules``; a list of duties, each with a list of ``EvidenceReport``s | a list of ``Interest``s, each a byte and a text; optionally the wall clock, and a byte that is 1 if that is the sender's own; a list of ``EntryAge``s; a list with the ``EvidenceReport/deafTime`` of each report, unless all are 0 |
 /// | 2, current values | as 0 | as 0 |
 /// | 3, values of which a change was lost | as 2; the time is that of the loss | as 0 |
 /// | 4, series whose devices may be asleep | as 2; the time is that of the will | as 0 |
@@ -51,7 +51,7 @@ extension SavedRules {
 enum RuleMessage {
     struct State {
         let saved: SavedRules
-        let evidence: [(duty: DutyID, evidence: [AlarmEvidence])]
+        let evidence: [(duty: DutyID, evidence: [EvidenceReport])]
         var interests: [Interest] = []
         var clock: SiteClock.Offer?
         var ages: [EntryAge] = []
@@ -173,7 +173,7 @@ enum RuleMessage {
             (
                 duty: try reader.duty(),
                 evidence: try reader.list(limit: AlarmRule.alarmLimit, "series") {
-                    try AlarmEvidence(from: &$0, offset: offset)
+                    try EvidenceReport(from: &$0, offset: offset)
                 }
             )
         }
@@ -189,7 +189,7 @@ enum RuleMessage {
             var deafTimes = try reader.list(limit: stateLimit, "times") { try $0.duration() }[...]
             for rule in evidence.indices {
                 for place in evidence[rule].evidence.indices {
-                    evidence[rule].evidence[place].discountSilence(by: max(deafTimes.popFirst() ?? .zero, .zero))
+                    evidence[rule].evidence[place].deafTime = max(deafTimes.popFirst() ?? .zero, .zero)
                 }
             }
         }

@@ -1,8 +1,8 @@
 import Catalogue
 import Model
 
-/// The newest value of each series that a rule of any gateway reads, whichever gateway has stored it. Controls and
-/// derived series read it, and keep no inputs of their own.
+/// The newest value of each series that a rule of any gateway reads, whichever gateway has stored it. Alarms, controls
+/// and derived series read it, and keep no values of their own.
 ///
 /// Invariant: a reading is replaced only by a later one, and a confirmation is later than the reading.
 struct CurrentValues: Sendable {
@@ -21,8 +21,6 @@ struct CurrentValues: Sendable {
         /// The time since which the broker is known to have kept all messages, so that neither that reconnection nor
         /// the start has lost any.
         fileprivate var keptSince: Duration?
-        /// When a broker has retained another value.
-        fileprivate(set) var contradictedAt: Duration?
         /// Since when no gateway can hear the series; `nil` if one can.
         fileprivate(set) var unheardSince: Duration?
         fileprivate var hasLostBridge: Bool = false
@@ -63,6 +61,9 @@ struct CurrentValues: Sendable {
         /// That of ``newest``, without a copy of its value.
         var source: SiteSeries? { confirmation?.source ?? dated?.source ?? undated?.source }
 
+        /// `true` if it has nothing but a reading that the ring had at the start.
+        var isOnlyRecalled: Bool { current == nil && undated?.origin == .ring }
+
         /// The observations that a peer needs to have the same current value.
         var forPeers: [Observation] { [dated, confirmation].compactMap(\.self) }
 
@@ -99,7 +100,7 @@ struct CurrentValues: Sendable {
     /// Times of other gateways are late by the time that a message takes. Smaller differences mean the same reading.
     static let tolerance = Duration.milliseconds(200)
     /// The most boards that may have a series of the same name.
-    private static let boardLimit = 16
+    private static let boardLimit = 4096
 
     /// The entries by `DEVICE/METRIC`, so that a rule outlives a change of the unit. There is one for each board that
     /// has the series.
@@ -114,6 +115,13 @@ struct CurrentValues: Sendable {
     /// overtake the first readings.
     private var guessedSleeps: [SiteSeries: Duration] = [:]
 
+    /// The newest reading that has come too late to be current, or that waits for the end of its burst.
+    private(set) var lateReadings: [SiteSeries: Observation] = [:]
+    /// The last value that a broker has retained although it differs from the newest reading.
+    private(set) var contradictions: [SiteSeries: Observation] = [:]
+
+    /// `false` without a site, where the table names no boards.
+    var isSite: Bool = false
     /// The end of the wait after the start.
     var firstValuesDueAt: Duration = .zero
     var traits: @Sendable (SiteSeries) -> SeriesTraits = { _ in SeriesTraits() }
@@ -127,7 +135,7 @@ struct CurrentValues: Sendable {
     subscript(name: String) -> [Entry] { entries[name] ?? [] }
 
     subscript(source: SiteSeries) -> Entry? {
-        self[source.series.description].first { $0.newest?.source.board == source.board }
+        self[source.series.description].first { $0.source?.board == source.board }
     }
 
     /// The series of a device.
@@ -196,6 +204,12 @@ struct CurrentValues: Sendable {
         return observation.time > known.time + Self.tolerance
     }
 
+    /// Returns `true` if the table has nothing of the series, or only an earlier reading of the ring.
+    func lacks(stored reading: Observation) -> Bool {
+        guard let entry: Entry = self[reading.source] else { return true }
+        return entry.isOnlyRecalled && entry.undated.map { $0.time + Self.tolerance < reading.time } == true
+    }
+
     /// - Parameter name: `DEVICE/METRIC` of the observation.
     mutating func observe(_ observation: Observation, named name: String) {
         if !entries.keys.contains(name) {
@@ -203,7 +217,23 @@ struct CurrentValues: Sendable {
             names[observation.series.device, default: []].append(name)
         }
         if Self.update(&entries[name, default: []], with: observation) { doubtRevision += 1 }
+        if !lateReadings.isEmpty, observation.isUsable, observation.origin != .ring,
+            let late: Observation = lateReadings[observation.source], late.time <= observation.time + Self.tolerance
+        {
+            lateReadings[observation.source] = nil
+        }
     }
+
+    /// Adds a reading that no relay may act on.
+    mutating func observeLate(_ reading: Observation) {
+        let source: SiteSeries = key(of: reading.source)
+        guard reading.isUsable,
+            lateReadings[source].map({ $0.time < reading.time }) ?? (lateReadings.count < Limits.series)
+        else { return }
+        lateReadings[source] = reading
+    }
+
+    func key(of source: SiteSeries) -> SiteSeries { isSite ? source : SiteSeries(source.series) }
 
     mutating func reject(_ source: SiteSeries, at time: Duration) { change(source) { $0.health.reject(at: time) } }
 
@@ -258,8 +288,9 @@ struct CurrentValues: Sendable {
 
     mutating func noteKept(_ source: SiteSeries, since time: Duration) { change(source) { $0.keptSince = time } }
 
-    mutating func noteContradiction(of source: SiteSeries, at time: Duration) {
-        change(source) { $0.contradictedAt = time }
+    mutating func noteContradiction(_ retained: Observation) {
+        guard contradictions.count < Limits.series || contradictions[retained.source] != nil else { return }
+        contradictions[retained.source] = retained
     }
 
     mutating func setStoredRhythm(_ rhythm: Rhythm, of source: SiteSeries) {
@@ -317,6 +348,8 @@ struct CurrentValues: Sendable {
             let kept = boards.filter { $0.newest.map { isKept($0.source) } == true }
             return kept.isEmpty ? nil : kept
         }
+        lateReadings = lateReadings.filter { isKept($0.key) }
+        contradictions = contradictions.filter { isKept($0.key) }
         doubtRevision += 1
         names = names.mapValues { [entries] in $0.filter { entries[$0] != nil } }
     }

@@ -76,7 +76,9 @@ extension CurrentValues {
     }
 
     private func mayHaveChanged(_ value: Observation, _ entry: Entry) -> Bool {
-        if let time: Duration = entry.contradictedAt, time > value.time { return true }
+        if !contradictions.isEmpty, let other: Observation = contradictions[value.source], other.time > value.time {
+            return true
+        }
         return entry.undoubted == nil && isSentOnChange(value)
     }
 

@@ -6,8 +6,10 @@ import Model
 extension AlarmEvidence {
     /// `true` if the ring's value is on the wrong side of the limit. It has ended, has arrived too late for an alarm,
     /// or was followed by one within its `deadband`.
-    func isRingOutdated(for rule: AlarmRule) -> Bool {
-        guard rule.window == nil, let ringValue else { return false }
+    func isRingOutdated(for rule: AlarmRule, _ values: CurrentValues) -> Bool {
+        guard rule.window == nil, rule.hasThreshold, hasReading || stored != nil,
+            let ringValue: Double = (values.lastValue(of: source)?.value).flatMap(rule.number)
+        else { return false }
         if case .inRing = stored, ringOutdatedAt != nil { return true }
         let isHoldRunning: Bool = hold.start != nil && !hasValueEnded
         return rule.isViolated(by: ringValue, isActive: false) != isHoldRunning
@@ -32,8 +34,6 @@ extension AlarmEvidence {
         if stored == nil { catchesUpUntil = earliest }
         source = newest.source
         stored = .inRing(hasKnownAge: newest.hasKnownAge)
-        valueAt = newest.time
-        ringValue = rule.number(of: newest.value)
         guard let number: Double = newest.unendedValue.flatMap(rule.number) else {
             return loseValue(at: max(step.now, heardAt), by: rule)
         }
@@ -51,7 +51,7 @@ extension AlarmEvidence {
             !rule.isViolated(by: number, isActive: false)
         else { return }
         ringOutdatedAt = step.timestamp.wall
-        value = nil
+        comparesValue = false
         stopHold()
     }
 
@@ -62,7 +62,6 @@ extension AlarmEvidence {
         else { return }
         stored = .retained
         hasValueEnded = false
-        valueAt = retained.time
         catchesUpUntil = step.now + RuleTiming.catchUpTime
         hold.endGap(at: step.now)
         adopt(number, measuredAt: retained.time, by: rule, step)
@@ -70,21 +69,19 @@ extension AlarmEvidence {
 
     /// Gets a reading that is too old to be current, or that waits for the end of its burst. It starts and stops a
     /// hold. ``Backlog`` reports a violation without a hold.
-    mutating func observeHistory(_ reading: Observation, by rule: AlarmRule, _ step: Step) {
-        guard rule.window == nil, let number: Double = reading.unendedValue.flatMap(rule.number) else { return }
-        if case .inRing(false) = stored {
-            // The time of that value means nothing.
-        } else if value != nil, reading.time <= valueAt {
-            return
-        }
+    mutating func observeHistory(
+        _ reading: Observation, _ change: ValueChange, by rule: AlarmRule, _ values: CurrentValues, _ step: Step
+    ) {
+        guard rule.window == nil, let number: Double = reading.unendedValue.flatMap(rule.number),
+            change.last?.time == reading.time, !comparesValue || change.previous?.time != reading.time
+        else { return }
+        if case .retained = stored, reading.time <= values.contradictions[source]?.time ?? .zero { return }
         stored = .history
-        ringValue = number
         hasValueEnded = false
-        valueAt = reading.time
         catchesUpUntil = step.now + RuleTiming.catchUpTime
         hold.endGap(at: step.now)
         if rule.hold == .zero, hold.start == nil {
-            value = number
+            comparesValue = true
         } else {
             adopt(number, measuredAt: reading.time, by: rule, step)
         }
@@ -92,7 +89,7 @@ extension AlarmEvidence {
 
     /// Compares a stored value with the limits. Its hold begins now.
     private mutating func adopt(_ number: Double, measuredAt: Duration, by rule: AlarmRule, _ step: Step) {
-        value = number
+        comparesValue = true
         if rule.isViolated(by: number, isActive: false) {
             beginHold(at: step.now, measuredAt: measuredAt, by: rule, step)
         } else {
@@ -101,21 +98,21 @@ extension AlarmEvidence {
     }
 
     /// Replaces the window by one with the stored readings, and adds a live reading that is later than these.
-    mutating func adopt(_ refill: HistoryRequest.Refill, by rule: AlarmRule, _ step: Step) {
+    mutating func adopt(_ refill: HistoryRequest.Refill, by rule: AlarmRule, _ values: CurrentValues, _ step: Step) {
         guard let last: Duration = refill.lastReadingAt else { return }
         var refill: HistoryRequest.Refill = refill
-        if window != nil, heardAt > last + CurrentValues.tolerance { refill.add(windowInput, at: heardAt) }
+        if window != nil, heardAt > last + CurrentValues.tolerance {
+            refill.add((values.lastValue(of: source)?.value).flatMap(rule.number), at: heardAt)
+        }
         // The ring does not have the time of that end.
         if hasValueEnded { refill.window.add(nil, at: last) }
         refill.skipDowntime(before: step.now)
         window = refill.window
         followCorrections(step)
-        if !hasReading {
-            stored = .inRing(hasKnownAge: true)
-            valueAt = last
-        }
+        if !hasReading { stored = .inRing(hasKnownAge: true) }
         // A result changes only with a reading, and not because earlier readings have left the window.
-        guard isLive || savedHold != nil, let result: Double = refill.window.result else { return }
-        adopt(result, measuredAt: step.now, by: rule, step)
+        guard isLive || savedHold != nil, let number: Double = refill.window.result else { return }
+        result = Compared(number: number, time: hasReading ? heardAt : last)
+        adopt(number, measuredAt: step.now, by: rule, step)
     }
 }

@@ -15,9 +15,9 @@ extension AlarmEvidence {
     /// | silent | within the limits | normal |
     ///
     /// - Parameter heardUntil: See ``Isolation/heardUntil``.
-    mutating func verdict(_ rule: AlarmRule, announced: AlarmState, at time: Duration, heardUntil: Duration)
-        -> AlarmState
-    {
+    mutating func verdict(
+        _ rule: AlarmRule, _ values: CurrentValues, announced: AlarmState, at time: Duration, heardUntil: Duration
+    ) -> AlarmState {
         if announced != .silent { wasBeyondLimit = announced == .beyondLimit }
         // A silence that is known does not end because this gateway cannot confirm it.
         let end = announced == .silent ? time : min(time, heardUntil) - deafTime
@@ -29,9 +29,13 @@ extension AlarmEvidence {
             case .silent: isLive
             }
         guard mayChange else { return announced }
-        guard value != nil else { return announced == .beyondLimit && rule.hasThreshold ? .beyondLimit : .normal }
-        if wasBeyondLimit, isViolated(rule, isActive: true) { return .beyondLimit }
-        guard let violationTime = violationTime(at: time) else { return .normal }
+        guard let number: Double = compared(by: rule, values)?.number else {
+            return announced == .beyondLimit && rule.hasThreshold ? .beyondLimit : .normal
+        }
+        if wasBeyondLimit, rule.isViolated(by: number, isActive: true) { return .beyondLimit }
+        guard rule.isViolated(by: number, isActive: false), let violationTime = violationTime(at: time) else {
+            return .normal
+        }
         return violationTime >= rule.hold && !isCatchingUp(at: time) ? .beyondLimit : announced
     }
 
@@ -66,27 +70,26 @@ extension AlarmEvidence {
     }
 
     /// Returns a phrase such as `is 1.5 °C, below 2`. For a stored value it adds the age.
-    func detail(_ rule: AlarmRule, isBeyond: Bool, now: Duration) -> String {
+    func detail(of value: Compared?, _ rule: AlarmRule, isBeyond: Bool, now: Duration) -> String {
         let unit: String? = rule.unit(ofSeriesIn: source.series.unit)
-        let text: String = rule.detail(of: value.map { ($0, unit) }, isBeyond: isBeyond)
+        let text: String = rule.detail(of: value.map { ($0.number, unit) }, isBeyond: isBeyond)
+        guard let value else { return text }
         switch stored {
         case nil: return text
         case .inRing(hasKnownAge: false): return text + " (a stored value of unknown age)"
         case .retained: return text + " (a retained value)"
-        case .inRing, .history: return text + " (measured \((now - valueAt).wholeUnits.text) ago)"
+        case .inRing, .history: return text + " (measured \((now - value.time).wholeUnits.text) ago)"
         }
     }
 
-    /// Returns the compared value for a notification; `nil` if there is none.
-    func measurement(_ rule: AlarmRule) -> AlarmChange.Measurement? {
+    /// Returns the compared value for a notification.
+    func measurement(of value: Compared, _ rule: AlarmRule) -> AlarmChange.Measurement {
         let time: Duration? =
             switch stored {
             case .inRing(hasKnownAge: false), .retained: nil
-            case .inRing, .history, nil: valueAt
+            case .inRing, .history, nil: value.time
             }
-        return value.map {
-            AlarmChange.Measurement(value: $0, unit: rule.unit(ofSeriesIn: source.series.unit), time: time)
-        }
+        return AlarmChange.Measurement(value: value.number, unit: rule.unit(ofSeriesIn: source.series.unit), time: time)
     }
 
     /// Returns once a recent violation that the holder may have missed.

@@ -8,7 +8,7 @@ enum AlarmState: Sendable {
     case silent
 }
 
-/// The timers and the window of one alarm. What people have got of it is in the ``FactSet``.
+/// The timers and the window of one alarm. Its value is in ``CurrentValues``, and its notifications in the ``FactSet``.
 ///
 /// This file follows the live readings. The extensions add stored values and the evidence of peers, and draw the
 /// verdict. Only these four files change the properties, except ``needsRefill`` and ``missed``.
@@ -34,20 +34,23 @@ struct AlarmEvidence: Sendable {
         case retained
     }
 
+    /// A number that the limits are compared with, and the time of its measurement.
+    struct Compared: Sendable {
+        let number: Double
+        let time: Duration
+    }
+
     var source: SiteSeries
     /// The time of the last reading, or the beginning of the watch if there was none.
     var heardAt: Duration
     var hasReading = false
-    /// The value of the last reading, if that was live. It shows a copy of the same reading.
-    private var lastLiveValue: Value?
+    private var wasLastReadingLive: Bool = false
     /// The time of the last value within the `deadband`. That is not a reading, but it ends a silence.
     private var repeatedAt: Duration?
     /// The part of the present silence in which this gateway could not listen.
     var deafTime = Duration.zero
-    /// The value that is compared, which may be that of a window.
-    var value: Double?
-    /// The time at which the compared value was measured.
-    var valueAt: Duration = .zero
+    /// `false` while the last value of the series does not count, as it has ended or was outdated before the start.
+    var comparesValue: Bool = false
     /// Where the value comes from; `nil` once a live reading has replaced or confirmed it.
     var stored: StoredValue?
     /// Counts the time beyond the limit. It ignores the hysteresis.
@@ -64,8 +67,8 @@ struct AlarmEvidence: Sendable {
     var wasBeyondLimit = false
     /// The sliding window; `nil` if the rule has none, or until it has a reading.
     var window: AlarmWindow?
-    /// The last number that the window has got live.
-    var windowInput: Double?
+    /// The last result of the window.
+    var result: Compared?
     /// `true` from the end of the value until the next usable reading.
     var hasValueEnded: Bool = false
     /// `true` until the stored readings were requested for the window.
@@ -76,9 +79,7 @@ struct AlarmEvidence: Sendable {
     var savedHold: SavedTimer?
     /// When the last process has counted the silence that this one continues.
     var silenceSavedAt: UnixTime?
-    /// The newest number of the series in the ring, which the next process will find.
-    var ringValue: Double?
-    /// When a gateway has last known better than the ring. See ``isRingOutdated(for:)``.
+    /// When a gateway has last known better than the ring. See ``isRingOutdated(for:_:)``.
     var ringOutdatedAt: UnixTime?
 
     init(_ source: SiteSeries, now: Duration) {
@@ -101,12 +102,28 @@ struct AlarmEvidence: Sendable {
     /// The time of the last reading, or of a later value within the `deadband`.
     var lastSignOfLife: Duration { max(heardAt, repeatedAt ?? heardAt) }
 
+    /// Returns what the limits are compared with: the result of the window, or else the last value of the series.
+    func compared(by rule: AlarmRule, _ values: CurrentValues) -> Compared? {
+        guard rule.window == nil else { return result }
+        if case .retained = stored { return compared(values.contradictions[source], by: rule) }
+        return compared(values.lastValue(of: source), by: rule)
+    }
+
+    /// - Parameter value: A value of the table.
+    private func compared(_ value: Observation?, by rule: AlarmRule) -> Compared? {
+        guard rule.window == nil else { return result }
+        guard comparesValue, let value, let number: Double = value.comparedValue.flatMap(rule.number) else {
+            return nil
+        }
+        return Compared(number: number, time: value.time)
+    }
+
     /// Returns `false` for a reading that is older than the last one, or a copy of it.
-    func accepts(_ reading: Observation, now: Duration) -> Bool {
+    func accepts(_ reading: Observation, after previous: Observation?, now: Duration) -> Bool {
         guard hasReading else { return true }
         // The successor of a dead gateway stores its last messages again, with their times.
         let isCopy =
-            reading.value == lastLiveValue && now - reading.time > RuleTiming.liveReadingAge
+            wasLastReadingLive && reading.value == previous?.value && now - reading.time > RuleTiming.liveReadingAge
             && reading.time <= heardAt + CurrentValues.tolerance
         return !isCopy && heardAt - CurrentValues.tolerance <= reading.time
     }
@@ -120,45 +137,48 @@ struct AlarmEvidence: Sendable {
     /// Gets a new reading.
     ///
     /// - Parameter mayBeMissed: `true` if the alarm is not active, and this reading leads to no verdict.
-    mutating func observe(_ reading: Observation, by rule: AlarmRule, mayBeMissed: Bool, _ step: Step) {
+    mutating func observe(
+        _ reading: Observation, _ change: ValueChange, by rule: AlarmRule, mayBeMissed: Bool, _ step: Step
+    ) {
         if reading.series.unit != source.series.unit { clearWindow() }
         let earlier = lastSignOfLife
         let beforeWatch = !hasReading && reading.origin == .peer ? heardAt - reading.time : .zero
         hear(reading)
         // Only the peer's state tells whether anybody has listened between its reading and the start of this gateway.
         deafTime = max(beforeWatch, .zero)
-        lastLiveValue = step.now - reading.time <= RuleTiming.liveReadingAge ? reading.value : nil
-        let number: Double? = (rule.window == nil ? reading.comparedValue : reading.unendedValue).flatMap(rule.number)
-        ringValue = rule.number(of: reading.value)
+        wasLastReadingLive = step.now - reading.time <= RuleTiming.liveReadingAge
+        let number: Double? = reading.unendedValue.flatMap(rule.number)
         // A stored value in a window stays a stored one until the window has a usable reading.
         if number != nil { becomeLive(at: heardAt) } else { loseValue(at: heardAt, by: rule) }
+        let previous: Compared? = mayBeMissed ? compared(change.previous, by: rule) : nil
         guard rule.window != nil else {
-            if let number { compare(number, at: heardAt, by: rule, after: mayBeMissed ? earlier : nil, step) }
-            return
+            guard number != nil, let last: Double = change.last?.comparedValue.flatMap(rule.number) else { return }
+            return compare(last, at: heardAt, by: rule, replacing: previous.map { ($0, earlier) }, step)
         }
         if window == nil { window = AlarmWindow(rule, on: source, step) }
         window?.add(number, at: heardAt)
-        windowInput = number
         if rule.aggregate.followsTime {
-            valueAt = heardAt
             advance(to: heardAt, by: rule, step)
-        } else if number != nil, let result: Double = window?.result {
-            compare(result, at: heardAt, by: rule, after: mayBeMissed ? earlier : nil, step)
+        } else if number != nil, let new: Double = window?.result {
+            compare(new, at: heardAt, by: rule, replacing: previous.map { ($0, earlier) }, step)
+            result = Compared(number: new, time: heardAt)
         }
     }
 
     /// Gets a sign that the current value still holds. That may be a value within the `deadband`, which is a reading
     /// for the limits, but not for a window.
-    mutating func confirm(_ current: Observation, by rule: AlarmRule, mayBeMissed: Bool, _ step: Step) {
+    mutating func confirm(
+        _ current: Observation, after previous: Observation?, by rule: AlarmRule, mayBeMissed: Bool, _ step: Step
+    ) {
         guard let number: Double = current.comparedValue.flatMap(rule.number) else { return }
         let time: Duration = max(current.time, heardAt)
-        let isKnown: Bool = isLive && (rule.window != nil || number == value)
+        let previous: Compared? = compared(previous, by: rule)
+        let isKnown: Bool = isLive && number == previous?.number
         if !hasReading { source = current.source }
-        ringValue = rule.number(of: current.value)
         hasReading = true
         becomeLive(at: time)
         if rule.window == nil, !isKnown {
-            compare(number, at: time, by: rule, after: mayBeMissed ? valueAt : nil, step)
+            compare(number, at: time, by: rule, replacing: mayBeMissed ? previous.map { ($0, $0.time) } : nil, step)
         } else if hold.start != nil {
             hold.confirm(at: time)
         }
@@ -175,9 +195,10 @@ struct AlarmEvidence: Sendable {
 
     /// Compares a live value with the limits, and starts or stops the hold.
     ///
-    /// - Parameter previous: The time of the last reading, if a violation that ends now may have been missed.
+    /// - Parameter previous: The last value and when it was heard, if a violation that ends now may have been missed.
     private mutating func compare(
-        _ number: Double, at time: Duration, by rule: AlarmRule, after previous: Duration?, _ step: Step
+        _ number: Double, at time: Duration, by rule: AlarmRule,
+        replacing previous: (value: Compared, heardAt: Duration)?, _ step: Step
     ) {
         if rule.isViolated(by: number, isActive: false) {
             beginHold(at: time, measuredAt: time, by: rule, step)
@@ -185,14 +206,14 @@ struct AlarmEvidence: Sendable {
         } else {
             if let previous, let since: Duration = hold.start, time - since >= rule.hold, wasLiveViolation {
                 missed = Missed(
-                    detail: detail(rule, isBeyond: true, now: step.now), measurement: measurement(rule), since: since,
-                    heardAt: previous, endedAt: step.now)
+                    detail: detail(of: previous.value, rule, isBeyond: true, now: step.now),
+                    measurement: measurement(of: previous.value, rule), since: since, heardAt: previous.heardAt,
+                    endedAt: step.now)
             }
             stopHold()
             withinLimitsAt = time
         }
-        value = number
-        valueAt = time
+        comparesValue = true
         wasLiveViolation = hold.start != nil
     }
 
@@ -221,7 +242,7 @@ struct AlarmEvidence: Sendable {
         guard let (number, isWhole) = window?.advance(to: time), number.isFinite,
             isWhole || number > rule.above ?? .infinity
         else { return }
-        value = number
+        result = Compared(number: number, time: hasReading ? heardAt : result?.time ?? time)
         if rule.isViolated(by: number, isActive: false) {
             beginHold(at: time, measuredAt: time, by: rule, step)
         } else {
@@ -287,12 +308,12 @@ struct AlarmEvidence: Sendable {
     // MARK: Edits
 
     /// Compares the last value with the limits of a rule that has replaced `old`.
-    mutating func adapt(to rule: AlarmRule, from old: AlarmRule, now: Duration) {
+    mutating func adapt(to rule: AlarmRule, from old: AlarmRule, _ values: CurrentValues, now: Duration) {
         if !rule.hasSameWindow(as: old) {
             clearWindow()
             needsRefill = true
         }
-        if isViolated(rule) { hold.begin(at: now) } else { hold.stop() }
+        if isViolated(rule, values) { hold.begin(at: now) } else { hold.stop() }
     }
 
     /// Adopts edits of the series' `scale` and `offset`, so that they do not count as an increase.
@@ -301,12 +322,13 @@ struct AlarmEvidence: Sendable {
     /// Forgets the window, its result and the hold.
     mutating func clearWindow() {
         window = nil
-        value = nil
+        result = nil
+        comparesValue = false
         hold = HoldTimer()
     }
 
-    /// Returns `true` if the value is beyond a limit. An active alarm lasts until it is back by the hysteresis.
-    func isViolated(_ rule: AlarmRule, isActive: Bool = false) -> Bool {
-        value.map { rule.isViolated(by: $0, isActive: isActive) } == true
+    /// Returns `true` if the value is beyond a limit. It ignores the hysteresis.
+    func isViolated(_ rule: AlarmRule, _ values: CurrentValues) -> Bool {
+        compared(by: rule, values).map { rule.isViolated(by: $0.number, isActive: false) } == true
     }
 }
