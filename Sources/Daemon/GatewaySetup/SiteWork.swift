@@ -1,5 +1,6 @@
 // Pure.
 import ConnectorKit
+import Devices
 import Drivers
 package import Duties
 package import Model
@@ -100,8 +101,11 @@ extension GatewayConfiguration {
         return Duty("windows of \(length.text)", variant: words.sorted().joined(separator: "\n"))
     }
 
-    /// `true` if the gateway has a part in alarms, notifications or relays, or may have readings for those of a peer.
-    package var needsRules: Bool { cluster != nil || hasOwnRules }
+    /// `true` if the gateway has a part in alarms, notifications or relays, may have readings for those of a peer, or
+    /// watches an `expected_interval`.
+    package var needsRules: Bool {
+        cluster != nil || hasOwnRules || devices.contains { $0.policy.expectedInterval != nil }
+    }
 
     package var hasOwnRules: Bool {
         site != nil || monitoring.hasRules || !monitoring.notifiers.isEmpty || !relayElements.isEmpty

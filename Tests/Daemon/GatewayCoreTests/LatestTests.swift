@@ -25,7 +25,7 @@ struct LatestTests {
             table.note(reading("soil", .number(1), second * 1_000_000))
             return table.entries(matching: [], values: 0)[0].interval
         }
-        #expect(intervals == [nil, nil, nil, nil, nil, nil, 65_000, 65_000])
+        #expect(intervals == [nil, nil, nil, nil, nil, nil, .milliseconds(65_000), .milliseconds(65_000)])
     }
 
     @Test("Interleaved series keep their own values")

@@ -45,37 +45,13 @@ import Testing
         #expect(shown(in: cluster) == Array(repeating: ["10"], count: 3))
     }
 
-    @Test func `a value is shown as current until it ends, or misses three intervals`() throws {
+    @Test func `the usual interval of a copied series leaves out an outage`() throws {
         let cluster = try ClusterBench(gateways: 3)
         cluster.run(seconds: 10)
-        // The longest pause may have been an outage, and does not count.
         for second: Int64 in [0, 60, 960, 1020, 1080] {
             store(1, at: timestamp(second, board: 0), on: 0, in: cluster)
         }
-        func state(at second: Int64, declared: Duration? = .zero) -> [ShownStates.State] {
-            let core = cluster.core(1)
-            let values = core.newestValues(
-                among: core.copiedLatest.allEntries, owners: core.owners(node: ClusterBench.node(1), name: "")
-            ) { _, _ in true }
-            let now = timestamp(second, board: 0).wall
-            let states = ShownStates(of: values, in: core, silent: [], now: now) { _ in declared }
-            return values.map { states[$0] }
-        }
-        #expect(state(at: 1290) == [.current])
-        #expect(state(at: 1291) == [.silent])
-        #expect(state(at: 9000, declared: .seconds(3600)) == [.current])
-        #expect(state(at: 900_000, declared: nil) == [.current])
-        let other = Reading(
-            series: Series(device: DeviceID("pv"), metric: "rssi"), timestamp: timestamp(1200, board: 1),
-            value: .number(-60))
-        cluster.step(.submitted(Submission(entries: [Entry([other])], window: .zero)), 1)
-        cluster.run(seconds: 10)
-        #expect(state(at: 1291) == [.overdue])
-        for (metric, expected) in [("power", ShownStates.State.failed), (nil, .offline)] {
-            cluster.step(.valuesEnded([ValueEnd(of: DeviceID("pv"), metric: metric, at: timestamp(1250, board: 0))]), 0)
-            cluster.run(seconds: 5)
-            #expect(state(at: 1260) == [expected])
-        }
+        #expect(cluster.core(1).copiedLatest.allEntries.map(\.interval) == [.seconds(60)])
     }
 
     @Test func `a board without the time has the newest value if it has stored the last one`() throws {

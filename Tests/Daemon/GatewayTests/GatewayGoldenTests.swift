@@ -55,7 +55,7 @@ struct GatewayGoldenTests {
         #expect(try ValueQuestion(encoded: question.encoded).encoded == question.encoded)
         let entry = LatestTable.Entry(
             stored: stored(.flag(true)), owner: node, arrival: MonotonicInstant(nanoseconds: 2_000_000), history: [1.5],
-            interval: 11)
+            interval: .milliseconds(11))
         let answer = ValueAnswer(cursor: cursor, next: 12, entries: [entry])
         golden(
             answer.encoded,

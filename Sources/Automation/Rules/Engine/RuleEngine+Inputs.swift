@@ -10,6 +10,7 @@ extension RuleEngine {
     mutating func receive(_ inputs: [RuleInput], _ step: inout Step) {
         var observations: [Observation] = []
         var history: [Observation] = []
+        var signs: [Observation] = []
         for input in inputs {
             switch input {
             case .stored(let reading):
@@ -45,6 +46,8 @@ extension RuleEngine {
                         source: $0.source, value: $0.value, time: timestamp.sinceBoot, kind: .repeated,
                         actual: $0.actual)
                 }
+            case .active(let device, let age):
+                signs.append(.sign(of: source(of: Series(device: device, metric: "online"), step), at: step.now - age))
             case .missedChange(let device, let metric, let timestamp):
                 observeAndForward(Swift.exchange(&observations, with: []), &step)
                 doubt(metric, of: device, until: timestamp.sinceBoot, &step)
@@ -100,6 +103,8 @@ extension RuleEngine {
         }
         observeAndForward(observations, &step)
         passOnHistory(&history, &step)
+        for sign in signs { values.activity.observe(sign) }
+        sendToPeers(.signs, signs, &step)
     }
 
     /// Gives a retained value to the alarms. Signs of life no longer confirm the last reading, as that would end them.

@@ -33,6 +33,7 @@ extension RuleEngine {
         case .unbroken(let known):
             for value in inTable(known) { values.noteUnbroken(value) }
             hasNewValues = true
+        case .signs(let signs): for sign in signs { values.activity.observe(sign) }
         case .withdrawals(let ends): withdraw(received(ends), &step)
         }
 
@@ -79,7 +80,8 @@ extension RuleEngine {
             clock: rules.isSite ? clock.offer(at: step.timestamp) : nil)
         content.ages = facts.agesForPeers(now: now)
         let state = content.encoded
-        let dated = due.contains(where: \.needsValues) ? values.all.flatMap(\.forPeers) : []
+        let needsValues: Bool = due.contains(where: \.needsValues)
+        let dated = needsValues ? values.all.flatMap(\.forPeers) : []
         let sleeps = dated.compactMap(values.guessedSleep)
         let kept: [Observation] = dated.filter { $0.kind == .ended }.map {
             values[$0.source].flatMap { $0.health.loss?.rejectedAt == nil ? $0.lastUsable : nil } ?? $0
@@ -89,6 +91,7 @@ extension RuleEngine {
             messages(.guessedSleeps, of: sleeps, now: now)
             + messages(.currentValues, of: dated, now: now)
             + messages(.keptValues, of: kept, now: now) + messages(.unbroken, of: unbroken, now: now)
+            + messages(.signs, of: needsValues ? values.activity.forPeers : [], now: now)
         exchange.recordSent(bytes: table.reduce(state.count) { $0 + $1.count }, now: now)
         isStateTooLarge = state.count > RuleMessage.stateLimit
         var directives: [Directive] = []

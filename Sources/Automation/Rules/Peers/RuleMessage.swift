@@ -48,6 +48,9 @@ extension SavedRules {
 /// | 6, series whose devices are online again | as 2; the time is that of the message that says so | as 0 |
 /// | 7, readings that are too old to be current | as 2 | as 0 |
 /// | 8, the last values before an outage | as 2; an ended one says that the series has none | as 0 |
+/// | 9, series whose devices are gone under this name | as 2 | as 0 |
+/// | 10, values since which the sender has missed no change | as 2 | as 0 |
+/// | 11, devices with an `expected_interval` that have sent a value | as 2; the time is that of the message | as 0 |
 enum RuleMessage {
     struct State {
         let saved: SavedRules
@@ -81,7 +84,7 @@ enum RuleMessage {
     /// Raw values are part of the format.
     enum Kind: UInt8 {
         case readings, state, currentValues, doubts, guessedSleeps, rejections, returns, history, keptValues
-        case withdrawals, unbroken
+        case withdrawals, unbroken, signs
     }
 
     case readings([Observation])
@@ -97,6 +100,7 @@ enum RuleMessage {
     case withdrawals([Observation])
     /// The current values since which the sender has missed no change.
     case unbroken([Observation])
+    case signs([Observation])
 
     /// The most duties that a message may name. No gateway has so many rules.
     static let dutyLimit = 2048
@@ -163,6 +167,7 @@ enum RuleMessage {
             case .keptValues: .keptValues(readings)
             case .withdrawals: .withdrawals(readings)
             case .unbroken: .unbroken(readings)
+            case .signs: .signs(readings)
             case .readings, .state: .readings(readings)
             }
     }

@@ -1,8 +1,8 @@
 import Catalogue
 import Model
 
-/// The newest value of each series that a rule of any gateway reads, whichever gateway has stored it. Alarms, controls
-/// and derived series read it, and keep no values of their own.
+/// The newest value of each series that a rule of any gateway reads, whichever gateway has stored it. Alarms, controls,
+/// derived series and all displays read it, and keep no values of their own.
 ///
 /// Invariant: a reading is replaced only by a later one, and a confirmation is later than the reading.
 struct CurrentValues: Sendable {
@@ -126,6 +126,7 @@ struct CurrentValues: Sendable {
     var firstValuesDueAt: Duration = .zero
     var traits: @Sendable (SiteSeries) -> SeriesTraits = { _ in SeriesTraits() }
     var silences: DeviceSilences = DeviceSilences()
+    var activity: DeviceActivity = DeviceActivity()
 
     /// Increases with all that may put a value in doubt, which an ordinary reading does not.
     private(set) var doubtRevision: UInt64 = 0
@@ -363,6 +364,13 @@ struct CurrentValues: Sendable {
         boards[place].observe(observation)
         return observation.kind == .undated || !observation.isUsable
             || boards[place].lostAt(after: observation.time) != nil
+    }
+}
+
+extension CurrentValues.Entry {
+    init(_ observation: Observation) {
+        self.init()
+        observe(observation)
     }
 }
 

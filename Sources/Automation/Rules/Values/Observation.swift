@@ -11,6 +11,8 @@ package enum RuleInput: Sendable {
     /// The device has sent a message. `holds` gets a metric and its value, and says whether that is sent only on
     /// change.
     case heard(DeviceID, Timestamp, holds: @Sendable (String, Value) -> Bool)
+    /// A device with an `expected_interval` has sent a value so long ago, which need not have been stored.
+    case active(DeviceID, age: Duration)
     /// A change of this metric may have been lost until then, or of any if it is `nil`.
     case missedChange(DeviceID, metric: String?, Timestamp)
     /// A broker retains the value of this reading.

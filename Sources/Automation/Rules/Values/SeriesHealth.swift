@@ -24,7 +24,7 @@ struct SeriesHealth: Sendable {
     private(set) var usableAt: Duration?
     private(set) var loss: Loss?
     private var content = Content.unknown
-    private var rhythm = Rhythm()
+    private(set) var rhythm = Rhythm()
     /// The rhythm of the stored readings, which serves until ``rhythm`` is known; `nil` until they were read.
     var storedRhythm: Rhythm?
     /// The last time at which no gateway could hear the series.
@@ -79,10 +79,8 @@ struct SeriesHealth: Sendable {
         }
         content = .values
         guard observation.origin != .ring, time >= loss?.since ?? usableAt ?? time else { return }
-        if let usableAt, usableAt == quietSince, loss == nil, observation.kind != .undated,
-            time - usableAt > CurrentValues.tolerance
-        {
-            rhythm.observe(time - usableAt, isRepeated: value == previous)
+        if let usableAt, usableAt == quietSince, loss == nil, observation.kind != .undated {
+            rhythm.observe(milliseconds: (time - usableAt).nanoseconds / 1_000_000, isRepeated: value == previous)
         }
         if loss?.rejectedAt != nil { recoveries = (recentRecoveries(at: time) + 1, time) }
         usableAt = time

@@ -1,7 +1,7 @@
 import Catalogue
 import Model
 
-/// Whether the value of a series holds. Controls, protections and derived series act on nothing else.
+/// Whether the value of a series holds. Rules and displays act on nothing else.
 enum ValueState {
     /// The series has had no value of known age.
     case none

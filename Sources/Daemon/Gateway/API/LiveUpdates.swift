@@ -6,6 +6,7 @@ import GatewayStatus
 import Model
 import Posix
 import RingLog
+import Rules
 
 /// The content of `/v1/events`.
 actor LiveUpdates {
@@ -19,15 +20,14 @@ actor LiveUpdates {
         let snapshot = await source.snapshot()
         var values = JSONWriter()
         let core = snapshot.core
-        let all = source.context.newestValues(of: core, node: snapshot.node)
-        let states: ShownStates = await source.context.states(of: all, in: core)
-        func position(_ value: NewestValue) -> ReadingPosition { ReadingPosition(value, in: states[value]) }
-        let changed = all.filter { sent?.contains(position($0)) == false }.shuffled()
-        sent = Set(all.map(position)).subtracting(changed.dropFirst(Self.limit).map(position))
+        let newest: [NewestValue] = source.context.newestValues(of: core, node: snapshot.node)
+        let all = Array(zip(newest, await source.context.verdicts(on: newest, in: core)))
+        let changed = all.filter { sent?.contains(ReadingPosition($0, $1)) == false }.shuffled()
+        sent = Set(all.map(ReadingPosition.init)).subtracting(changed.dropFirst(Self.limit).map(ReadingPosition.init))
         values.array { json in
             // Events name the gateway that has stored a reading.
-            for value in changed.prefix(Self.limit) {
-                value.write(to: &json, in: states[value], site: nil, clock: core.ring.clock)
+            for (value, verdict) in changed.prefix(Self.limit) {
+                value.write(to: &json, with: verdict, site: nil, clock: core.ring.clock)
             }
         }
         let versions = [
@@ -45,11 +45,11 @@ actor LiveUpdates {
 private struct ReadingPosition: Hashable {
     private let log: LogID
     private let offset: Offset
-    private let state: ShownStates.State
+    private let state: ShownState
 
-    init(_ value: NewestValue, in state: ShownStates.State) {
+    init(_ value: NewestValue, _ verdict: ShownValues.Verdict) {
         log = value.entry.stored.log
         offset = value.entry.stored.offset
-        self.state = state
+        state = verdict.state
     }
 }

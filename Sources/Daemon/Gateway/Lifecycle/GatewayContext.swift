@@ -18,6 +18,7 @@ final class GatewayContext: Sendable {
     let calls: PeerCalls
     let buckets: BuiltInBuckets
     let peerValues: PeerValues
+    let valueTable: ValueTable = ValueTable()
     let transport: HTTPTransport
     let publishers: Publishers
     let uploads = UploadActivities()

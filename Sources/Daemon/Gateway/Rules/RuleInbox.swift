@@ -32,6 +32,7 @@ extension RuleInput {
             case .stillHolds(let reading, let actual): .lineRead(reading, actual: actual)
             case .heard(let device, let timestamp, let declarations):
                 .heard(device, timestamp, holds: declarations.includes)
+            case .active(let device, let age): .active(device, age: age)
             case .missedChange(let device, let metric, let timestamp): .missedChange(device, metric: metric, timestamp)
             case .retained(let reading): .retained(reading)
             case .retainedChange(let reading): .retainedChange(reading)

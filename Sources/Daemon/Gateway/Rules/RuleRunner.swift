@@ -128,6 +128,8 @@ actor RuleRunner {
             heardSeries: engine.heardSeries, diagnosis: engine.diagnosis(at: context.clock.timestamp))
     }
 
+    var shownValues: ShownValues { engine.shownValues(at: context.clock.timestamp) }
+
     func hasTrouble(for notifier: DutyID) -> Bool { engine.hasTrouble(for: notifier) }
 
     var revision: UInt64 { engine.revision }

@@ -1,3 +1,4 @@
+import Devices
 import Environment
 import GatewaySetup
 import GatewayStatus
@@ -34,6 +35,7 @@ final class RuleService: Sendable {
             inbox: inbox, site: site, commandHub: commandHub, ring: RingReader(site, links: links),
             stored: StoredReadings(history: history), isInCrashLoop: isInCrashLoop)
         _ = reconfigure()
+        context.valueTable.connect { [weak runner] in await runner?.shownValues }
         site.files.setLossFinder { [weak self] in await self?.losses(under: $0) ?? [] }
         commandHub.orderHandler = { [weak runner, context] order in
             guard context.configuration.needsRules, let runner else { return .invalid(Self.noRules) }
@@ -99,9 +101,11 @@ final class RuleService: Sendable {
     func reconfigure() -> (stopped: [String], started: [Notifier]) {
         let configuration = context.configuration
         // The rules of any peer may read this gateway's series.
-        let hasConditions = configuration.devices.contains { !$0.protections.comparisons.isEmpty }
+        let watchesDevices: Bool = configuration.devices.contains {
+            !$0.protections.comparisons.isEmpty || $0.policy.expectedInterval != nil
+        }
         inbox.isOpen.store(
-            configuration.monitoring.hasRules || hasConditions || configuration.site != nil
+            configuration.monitoring.hasRules || watchesDevices || configuration.site != nil
                 || configuration.cluster != nil, ordering: .relaxed)
         let old = notifiers
         var changed: [Notifier] = []

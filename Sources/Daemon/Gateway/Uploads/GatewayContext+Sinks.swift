@@ -33,6 +33,15 @@ extension GatewayContext {
         do { return try upload.target.makeSink(context) } catch { throw .part("upload \(upload.name)", "\(error)") }
     }
 
+    var traits: SessionContext.Traits {
+        var traits = SessionContext.Traits(hasPeers: configuration.cluster != nil)
+        traits.meaning = { [self] series, isNumber in
+            let board = names.isOfSite(series.device) ? nil : names.gateway
+            return SeriesMeaning(of: series, isNumber: isNumber, declared: catalogue.traits(of: series, on: board))
+        }
+        return traits
+    }
+
     private func isShared(_ device: DeviceID) -> Bool { directory[device]?.driver == "mqtt" }
 
     private func session(_ upload: UploadConfiguration) -> SessionContext? {
@@ -44,7 +53,7 @@ extension GatewayContext {
             gateway: configuration.gateway.name, broker: broker,
             events: log.linkEvents("\(broker.name)/\(upload.name)"), now: { [clock] in clock.timestamp.wall },
             isShared: isShared, traits: traits,
-            silent: { [self] in await silentSeries(among: $0, countsPeers: $1) { _ in true } },
+            silent: { [self] in await silentSeries(among: $0, of: name, countsPeers: $1) },
             latest: { [self] series, skipsOutdated in
                 let core = await self.core.read { $0 }
                 let own = core.latest
@@ -156,17 +165,6 @@ extension GatewayContext {
         }.map {
             NativeBatch.Item($0.entry.stored, clock: core.ring.clock)
         }
-    }
-
-    /// Returns the series whose newest value has ended.
-    ///
-    /// - Parameter isShown: Selects the values that a receiver gets. Several gateways may have one of a series.
-    func endedSeries(where isShown: (NewestValue) -> Bool) async -> Set<Series> {
-        let core: GatewayCore = await self.core.read { $0 }
-        func time(_ value: NewestValue) -> UnixTime { core.ring.clock.time(of: value.reading.timestamp).time }
-        let bySeries: [Series: [NewestValue]] = Dictionary(
-            grouping: newestValues(of: core).filter(isShown), by: \.reading.series)
-        return Set(bySeries.filter { $0.value.max { time($0) < time($1) }?.endedAt != nil }.keys)
     }
 
     /// The newest reading of each series and gateway that this ring has.

@@ -4,6 +4,7 @@ import Catalogue
 import GatewayCore
 import Model
 import RingLog
+import Rules
 
 /// Answers the requests for the newest values, and carries these through a restart.
 struct LatestValues: Sendable {
@@ -21,14 +22,15 @@ struct LatestValues: Sendable {
             let entries: [LatestTable.Entry] = context.entries(of: core, matching: globs, values: history)
             return context.newestValues(of: core, among: entries, node: context.node)
         }
-        let states: ShownStates = await context.states(of: values, in: core)
+        let verdicts: [ShownValues.Verdict] = await context.verdicts(on: values, in: core)
         return try await serializer.run {
-            document(values, states, retained: retained, withHistory: history > 0, clock: core.ring.clock)
+            document(values, verdicts, retained: retained, withHistory: history > 0, clock: core.ring.clock)
         }
     }
 
     private func document(
-        _ values: [NewestValue], _ states: ShownStates, retained: [Reading], withHistory: Bool, clock: ClockTable
+        _ values: [NewestValue], _ verdicts: [ShownValues.Verdict], retained: [Reading], withHistory: Bool,
+        clock: ClockTable
     ) -> [UInt8] {
         let site = context.names.name
         let retained: [Reading] = Self.later(of: retained, than: values.map(\.reading), clock: clock)
@@ -37,9 +39,9 @@ struct LatestValues: Sendable {
         var json = JSONWriter(reserving: values.count * (withHistory ? 320 : 180))
         json.array { json in
             for reading in retained { reading.writeRetained(to: &json, owner: own, clock: clock) }
-            for value in values {
+            for (value, verdict) in zip(values, verdicts) {
                 if replaced.contains(value.reading.series), value.isOfSite || value.entry.owner == nil { continue }
-                value.write(to: &json, in: states[value], site: site, clock: clock, withHistory: withHistory)
+                value.write(to: &json, with: verdict, site: site, clock: clock, withHistory: withHistory)
             }
         }
         return json.bytes

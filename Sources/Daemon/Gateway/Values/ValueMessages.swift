@@ -94,7 +94,7 @@ extension ValueAnswer {
         bytes.append(list: entries) { bytes, entry in
             bytes.append(blob: StoredReadingRecord(stored: entry.stored, owner: entry.owner).encoded)
             bytes.append(optional: entry.arrival) { $0.append(duration: $1.duration(to: cursor.time)) }
-            bytes.append(varint: UInt64(entry.interval ?? 0))
+            bytes.append(varint: UInt64((entry.interval ?? .zero).nanoseconds / 1_000_000))
             bytes.append(list: entry.history) { $0.append(fixed: $1.bitPattern) }
         }
         return bytes
@@ -120,6 +120,6 @@ extension ValueAnswer {
         else { throw FormatError.invalid("reading") }
         return LatestTable.Entry(
             stored: record.stored, owner: record.owner, arrival: age.map { now.advanced(by: .zero - $0) },
-            history: history, interval: interval > 0 ? interval : nil)
+            history: history, interval: interval > 0 ? .milliseconds(interval) : nil)
     }
 }

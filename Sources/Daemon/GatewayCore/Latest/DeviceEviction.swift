@@ -40,9 +40,7 @@ package struct DeviceEviction: Sendable {
             let silence: Duration = .milliseconds(now.wall.rawValue &- time.rawValue)
             if entry.history.count > 1, silence < .seconds(86_400) { hasRepeatedLately = true }
             // It may have missed two messages.
-            if let interval: UInt32 = entry.interval, silence < .milliseconds(interval) * 3 {
-                isSendingRegularly = true
-            }
+            if let interval: Duration = entry.interval, silence < interval * 3 { isSendingRegularly = true }
         }
     }
 

@@ -17,11 +17,11 @@ package struct LatestTable: Sendable {
         package let arrival: MonotonicInstant?
         /// Oldest first, at most ``Limits/historyValues``. Flags are 0 and 1, texts are left out.
         package let history: [Float]
-        /// The longest usual time between two readings, in milliseconds; `nil` until there were three.
-        package let interval: UInt32?
+        /// See ``Rhythm/usualInterval``.
+        package let interval: Duration?
 
         package init(
-            stored: StoredReading, owner: NodeID?, arrival: MonotonicInstant?, history: [Float], interval: UInt32?
+            stored: StoredReading, owner: NodeID?, arrival: MonotonicInstant?, history: [Float], interval: Duration?
         ) {
             self.stored = stored
             self.owner = owner
@@ -39,26 +39,16 @@ package struct LatestTable: Sendable {
         var held: UInt8 = 0
         var next: UInt8 = 0
         var types: SeenTypes = []
-        /// The last times between two readings, in milliseconds, the newest first; 0 where there was none.
-        var gaps = SIMD4<UInt32>.zero
-        /// The time since the last gap ended. A burst of messages counts as one, so a gap has at least five seconds.
-        var elapsed: UInt32 = 0
+        var rhythm: Rhythm = Rhythm()
         /// The row whose reading followed this one's the last time.
         var successor: Int32 = 0
 
         mutating func advance(to newer: StoredReading) {
             let (gap, overflows) = newer.reading.timestamp.wall.rawValue.subtractingReportingOverflow(
                 stored.reading.timestamp.wall.rawValue)
-            if gap > 0, !overflows { elapsed = UInt32(clamping: Int64(elapsed) + min(gap, Int64(UInt32.max))) }
-            if elapsed >= 5000 { gaps = SIMD4(exchange(&elapsed, with: 0), gaps.x, gaps.y, gaps.z) }
+            if !overflows { rhythm.observe(milliseconds: gap, isRepeated: newer.reading.value == stored.reading.value) }
             types.add(newer.reading.value, after: stored.reading.value)
             stored = newer
-        }
-
-        /// The longest gap is left out, as it may be an outage.
-        var interval: UInt32? {
-            guard gaps.z > 0 else { return nil }
-            return max(min(gaps.lowHalf.max(), gaps.highHalf.max()), gaps.lowHalf.min(), gaps.highHalf.min())
         }
     }
 
@@ -166,7 +156,7 @@ package struct LatestTable: Sendable {
         let row = rows[place]
         return Entry(
             stored: row.stored, owner: row.owner, arrival: row.arrival, history: history(at: place, values),
-            interval: row.interval)
+            interval: row.rhythm.usualInterval)
     }
 
     /// `true` if the series at this place has had a reading at this time or later.
@@ -187,7 +177,10 @@ package struct LatestTable: Sendable {
 
     /// In no particular order, and without their last values.
     package var allEntries: [Entry] {
-        rows.map { Entry(stored: $0.stored, owner: $0.owner, arrival: $0.arrival, history: [], interval: $0.interval) }
+        rows.map {
+            Entry(
+                stored: $0.stored, owner: $0.owner, arrival: $0.arrival, history: [], interval: $0.rhythm.usualInterval)
+        }
     }
 
     /// The ends of series of the table. That of an object becomes one for each of its members.

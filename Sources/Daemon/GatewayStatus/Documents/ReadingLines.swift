@@ -1,6 +1,7 @@
 package import GatewayCore
 package import Model
 package import RingLog
+package import Rules
 
 extension StoredReading {
     /// A reading in the form of the contract, with the members that name its gateway and log.
@@ -35,7 +36,7 @@ extension NewestValue {
     ///   - site: The name that a series of the site gets in place of its gateway's.
     ///   - withHistory: `true` adds the last values of the series, and their interval.
     package func write(
-        to json: inout JSONWriter, in state: ShownStates.State, site: String?, clock: ClockTable,
+        to json: inout JSONWriter, with verdict: ShownValues.Verdict, site: String?, clock: ClockTable,
         withHistory: Bool = false
     ) {
         var stored = entry.stored
@@ -48,10 +49,11 @@ extension NewestValue {
         let name = isOfSite ? site ?? owner.name : owner.name
         json.object { json in
             stored.writeMembers(to: &json, owner: LogOwners.Owner(node: owner.node, name: name), clock: clock)
-            json.member("state", state.rawValue)
+            json.member("state", verdict.state.rawValue)
+            if let time: UnixTime = verdict.confirmedAt { json.member("confirmed_t", time.rawValue) }
             if let endedAt { json.member("ended_t", endedAt.rawValue) }
             guard withHistory else { return }
-            if let interval = entry.interval { json.member("interval_ms", interval) }
+            if let interval = entry.interval { json.member("interval_ms", interval.nanoseconds / 1_000_000) }
             json.key("history")
             json.array { json in
                 // Converted by their text, so that 0.1 stays 0.1.
@@ -74,7 +76,7 @@ extension Reading {
             json.member("quality", quality.jsonName)
             json.member("gateway", owner.name)
             json.member("node", owner.node.description)
-            json.member("state", ShownStates.State.old.rawValue)
+            json.member("state", ShownState.old.rawValue)
             json.member("retained", true)
         }
     }

@@ -17,6 +17,7 @@ package struct DeviceState: Sendable {
     private var lastReadingAt: MonotonicInstant?
     /// The last time that another gateway of the cluster received a reading of this device.
     private var activeOnPeerAt: MonotonicInstant?
+    private var reportedActiveAt: MonotonicInstant?
     private var lastRejection: (rejection: Rejection, at: MonotonicInstant)?
     /// Number of messages in a row that gave only rejections.
     private var unreadInRow = 0
@@ -580,6 +581,13 @@ package struct DeviceState: Sendable {
     private mutating func markActive(age: Duration, _ outcome: inout DeviceOutcome, _ now: MonotonicInstant) {
         let activeAt = now.advanced(by: .zero - age)
         lastReadingAt = max(lastReadingAt ?? activeAt, activeAt)
+        if policy.expectedInterval != nil,
+            reportedActiveAt.map({ $0.duration(to: activeAt) >= .microseconds(SourceWatch.confirmationInterval) })
+                ?? true
+        {
+            reportedActiveAt = activeAt
+            outcome.sourceReports.append(.active(id, age: age))
+        }
         if staleSince != nil, policy.expectedInterval.map({ age <= $0 }) ?? true {
             staleSince = nil
             outcome.notices.append(.fresh)

@@ -12,6 +12,8 @@ package enum SourceReport: Hashable, Sendable {
     case stillHolds(Reading, actual: Value)
     /// The device has sent a message, so the values that it sends only on change still hold.
     case heard(DeviceID, Timestamp, ChangeDeclarations)
+    /// A device with an `expected_interval` has sent a value so long ago, whether or not that is stored.
+    case active(DeviceID, age: Duration)
     /// A change of this metric was lost, or of any if it is `nil`. A sign of life no longer keeps its value current.
     case missedChange(DeviceID, metric: String?, Timestamp)
     /// The broker retains this value.
@@ -39,7 +41,7 @@ package enum SourceReport: Hashable, Sendable {
         case .unreachable(let device, let timestamp), .withdrawn(let device, let timestamp):
             ValueEnd(of: device, at: timestamp)
         case .unchanged, .stillHolds, .heard, .missedChange, .retained, .retainedChange, .rejected, .mayBeAsleep,
-            .online, .notStored, .bridge:
+            .online, .notStored, .bridge, .active:
             nil
         }
     }

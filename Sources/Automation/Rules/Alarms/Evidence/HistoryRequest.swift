@@ -78,8 +78,9 @@ package struct HistoryRequest: Sendable {
             purpose = .window(refill)
         case .rhythm(var rhythm, let last):
             guard quality != .bad else { return }
-            if let last, time - last.time > CurrentValues.tolerance {
-                rhythm.observe(time - last.time, isRepeated: value == last.value)
+            if let last {
+                rhythm.observe(
+                    milliseconds: (time - last.time).nanoseconds / 1_000_000, isRepeated: value == last.value)
             }
             purpose = .rhythm(rhythm, last: (value, time))
         }

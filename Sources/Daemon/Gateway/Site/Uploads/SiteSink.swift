@@ -117,17 +117,7 @@ final class SiteSink: SessionSink {
 
     private func silentSeries(among items: [NativeBatch.Item]) async -> Set<Series> {
         let context = site.context
-        let configuration = context.configuration
-        let polledByPeers = configuration.devices.filter { device in
-            configuration.duty(of: device).map { !site.duties.machine.holds($0.id) } ?? false
-        }.map(\.id)
-        let isConfirmed: @Sendable (DeviceID) -> Bool = await context.confirmedSilences(
-            among: Set(items.map(\.series.device)), polledByPeers: polledByPeers)
-        var silent = await context.silentSeries(among: items, countsPeers: true, isConfirmed: isConfirmed)
-        // Neither do the readings of series that are left out, or that still linger, show here.
-        if !upload.filter.includesAll || upload.linger > .seconds(1) {
-            silent = silent.filter { $0.device == .derived || isConfirmed($0.device) }
-        }
+        let silent: Set<Series> = await context.silentSeries(among: items, of: name, countsPeers: true)
         guard await context.core.read({ [name] in $0.absentGateways.contains(name) }) else { return silent }
         return silent.union(items.map(\.series).filter { context.names.isOfNamesake($0.device) })
     }
