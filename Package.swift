@@ -365,11 +365,18 @@ addFolder(
                 "Replication", "RingLog", "Rules", "Settings", "SharedFeeds", "SharedState", "Supervision",
                 "SupervisionCore", "TOMLConfiguration", "Threads", "Uploads", logging,
             ], small),
+        module(
+            "Batches",
+            [
+                "Decoders", "Devices", "Environment", "GatewayCore", "GatewaySetup", "LogFormat", "MQTTLink",
+                "MQTTSession", "Model", "RingLog", "SharedFeeds", "TOMLConfiguration",
+            ], fast),
         module("GatewayLog", ["Devices", "Environment", "GatewayCore", "Model", "SupervisionCore", logging], small),
         module(
             "Gateway",
             [
-                "APIDocuments", "Catalogue", "ClusterLink", "Commands", "ConnectorKit", "HTTPAPI", "Decoders",
+                "APIDocuments", "Batches", "Catalogue", "ClusterLink", "Commands", "ConnectorKit", "HTTPAPI",
+                "Decoders",
                 "Devices", "Drivers", "Duties", "Environment", "GatewayCore", "GatewayLog", "GatewaySetup",
                 "GatewayStatus", "HTTPClient", "History", "KeyValue", "LogFormat", "MDNS", "MQTTLink", "MQTTSession",
                 "Membership", "Model", "OutputService", "Outputs", "Posix", "Replication", "RingLog", "Rules",
@@ -392,7 +399,8 @@ addFolder(
         tests(
             "GatewayTests",
             [
-                "APIDocuments", "Catalogue", "ClusterLink", "HTTPAPI", "Decoders", "Devices", "DiskSimulator",
+                "APIDocuments", "Batches", "Catalogue", "ClusterLink", "HTTPAPI", "Decoders", "Devices",
+                "DiskSimulator",
                 "Duties", "Environment", "Gateway", "GatewayCore", "GatewayLog", "GatewaySetup", "GatewayStatus",
                 "KeyValue", "LogFormat", "MQTTLink", "Model", "Posix", "PrometheusMetrics", "RingLog", "Rules",
                 "SavedFiles", "Settings", "SharedFeeds", "Simulator", "Supervision", "SupervisionCore", "TLS",
@@ -444,9 +452,10 @@ addFolder(
         module(
             "Simulator",
             [
-                "Catalogue", "Decoders", "Devices", "DiskSimulator", "Duties", "Environment", "GatewayCore",
+                "Batches", "Catalogue", "Decoders", "Devices", "DiskSimulator", "Duties", "Environment", "GatewayCore",
                 "GatewaySetup",
-                "GossipState", "HTTPClient", "KeySelection", "LogFormat", "MQTTSession", "Membership", "Model",
+                "GossipState", "HTTPClient", "KeySelection", "LogFormat", "MQTTLink", "MQTTSession", "Membership",
+                "Model",
                 "OutputService", "Outputs", "Plant", "Replication", "RingLog", "Rules", "Settings", "SharedFeeds",
                 "Sinks", "TOMLConfiguration", "Uploads", heap,
             ], fast),

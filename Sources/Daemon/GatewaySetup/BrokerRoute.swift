@@ -25,7 +25,8 @@ package final class BrokerRoute: Sendable, Equatable {
 
     init(
         topic: TopicRoute, device: DeviceConfiguration, kind: DecoderKind, decoding: DecoderSettings,
-        announced: DeviceCatalog.Feed? = nil, descriptions: TopicDescriptions? = nil, comesLast: Bool = false
+        announced: DeviceCatalog.Feed? = nil, descriptions: TopicDescriptions? = nil, comesLast: Bool = false,
+        id: RouteID? = nil
     ) {
         self.topic = topic
         self.device = device
@@ -39,7 +40,14 @@ package final class BrokerRoute: Sendable, Equatable {
         decoder = descriptions?.describing(reader, settings: decoding) ?? reader
         var naming: [String] = []
         if case .payload(let paths) = topic.naming { naming = ["device " + FingerprintText.list(paths)] }
-        id = RouteID(([topic.filter.text, topic.id] + naming).joined(separator: "\n").stableHash)
+        self.id = id ?? RouteID(([topic.filter.text, topic.id] + naming).joined(separator: "\n").stableHash)
+    }
+
+    /// Returns the same route under another id, as a gateway with a planted bug has it.
+    package func identified(as id: RouteID) -> BrokerRoute {
+        BrokerRoute(
+            topic: topic, device: device, kind: kind, decoding: decoding, announced: announced,
+            descriptions: descriptions, comesLast: comesLast, id: id)
     }
 
     /// Decoders need no comparison, as they are made from these parts.

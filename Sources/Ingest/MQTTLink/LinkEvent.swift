@@ -15,7 +15,7 @@ package struct InboundMessage: Sendable {
     /// The broker has, or may have, sent it before with this id: compare it with the stored messages.
     package let isRedelivery: Bool
     /// It arrived before for another subscription. Only acknowledge it.
-    package let isFurtherCopy: Bool
+    package var isFurtherCopy: Bool
     /// The broker queued it while the gateway was offline, or sends it again with another id.
     package let isQueued: Bool
     /// Message ids began again on this connection, so an equal id says little.
@@ -34,6 +34,18 @@ package struct InboundMessage: Sendable {
     var claimedStamp: ClaimedStamp?
 }
 
+extension InboundMessage {
+    package init(
+        _ message: Message, id: UInt16, qos: UInt8, kind: MessageClassifier.Kind, oversize: Int = 0,
+        arrival: MonotonicInstant
+    ) {
+        self.init(
+            message: message, messageID: id, qos: qos, isRedelivery: kind.isRedelivery,
+            isFurtherCopy: kind.isFurtherCopy, isQueued: kind.isQueued, hasRestartedID: kind.hasRestartedID,
+            oversize: oversize, arrival: arrival, wasInFlight: kind.wasInFlight)
+    }
+}
+
 /// Whether the messages of a link have stamps.
 package enum StampSupport: Hashable, Sendable {
     /// No message has arrived yet.
@@ -50,6 +62,11 @@ package enum StampSupport: Hashable, Sendable {
 package struct LinkBatch: Sendable {
     package let messages: [InboundMessage]
     package let reason: CloseReason
+
+    package init(messages: [InboundMessage], reason: CloseReason) {
+        self.messages = messages
+        self.reason = reason
+    }
 }
 
 /// Events of a link. Handlers run on the link's thread and must not block.

@@ -13,6 +13,7 @@ import SavedFiles
 import TestKit
 import Testing
 
+@testable import Batches
 @testable import Gateway
 @testable import GatewayStatus
 @testable import MQTTLink

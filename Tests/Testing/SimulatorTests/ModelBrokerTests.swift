@@ -14,12 +14,12 @@ struct ModelBrokerTests {
     }
 
     private func message(_ number: Int) -> PublishedMessage {
-        PublishedMessage(hash: UInt64(number), device: DeviceID("d"), values: [(metric: "m", value: number)])
+        PublishedMessage(content: UInt64(number), device: DeviceID("d"), values: [(metric: "m", value: number)])
     }
 
     /// `id:content`, with a `+` for the DUP flag.
     private func send(_ broker: inout ModelBroker) -> [String] {
-        broker.send().map { "\($0.packetID):\($0.message.hash)\($0.isDuplicate ? "+" : "")" }
+        broker.send().map { "\($0.packetID):\($0.message.content)\($0.isDuplicate ? "+" : "")" }
     }
 
     @Test("Unacknowledged messages come first on the next connection, with the same packet ids")

@@ -12,7 +12,7 @@ struct PlantedTests {
         .uncountedRefusal, .wrongWindow, .hastyExpiry, .staleConfiguration, .overtakingReport, .ownerByDecoder,
         .brokerByName,
         .forgottenStandby, .forgottenSession, .unwritableOwner, .privateDeadband, .slowCopies, .endlessWait,
-        .ignoredAcks, .localLosses,
+        .ignoredAcks, .localLosses, .unsharedBatch,
     ]
 
     @Test("Each planted bug breaks the property that must detect it", arguments: quick)

@@ -135,12 +135,10 @@ final class IngestSession: ConnectionOwner {
             identifiers: properties.subscriptionIdentifiers)
         if !exchange(&hasReadAll, with: false) { classifier.foundWaiting(now: arrival) }
         let kind = classifier.classify(packet, now: arrival) { connection?.roundTrip ?? .zero }
-        let inbound = InboundMessage(
-            message: Message(topic: topic, payload: payload, isRetained: message.retain), messageID: messageID,
-            qos: packet.qos, isRedelivery: kind.isRedelivery, isFurtherCopy: kind.isFurtherCopy,
-            isQueued: kind.isQueued, hasRestartedID: kind.hasRestartedID,
-            oversize: isOversize ? length : 0, arrival: arrival, wasInFlight: kind.wasInFlight,
-            claimedStamp: link.gate == nil ? nil : properties.stamp(of: message))
+        var inbound = InboundMessage(
+            Message(topic: topic, payload: payload, isRetained: message.retain), id: messageID, qos: packet.qos,
+            kind: kind, oversize: isOversize ? length : 0, arrival: arrival)
+        if link.gate != nil { inbound.claimedStamp = properties.stamp(of: message) }
         batch.append(inbound, isResent: kind.isResent)
         if !message.retain { renewal.received(qos: packet.qos, isQueued: kind.isQueued, wasInFlight: kind.wasInFlight) }
     }

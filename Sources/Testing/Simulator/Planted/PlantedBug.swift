@@ -120,6 +120,8 @@ package enum PlantedBug: String, CaseIterable, Sendable {
     case agelessCopies
     /// The status counts the readings that its own ring has evicted, whatever became of them.
     case localLosses
+    /// The plan of a batch keeps the messages that other gateways store.
+    case unsharedBatch
 
     /// The deadlines of copies would catch many bugs first, and so hide whether their own property does.
     func isLeftToLaterCheck(by broken: Property) -> Bool {
@@ -169,7 +171,7 @@ package enum PlantedBug: String, CaseIterable, Sendable {
         case .missingSubscription: .allHeard
         case .unknownReplay, .countedCopies: .noDuplicates
         case .missingAcknowledgement: .answersOnce
-        case .overtakingReport, .ownerByDecoder, .brokerByName, .forgottenStamps: .sharedOnce
+        case .overtakingReport, .ownerByDecoder, .brokerByName, .forgottenStamps, .unsharedBatch: .sharedOnce
         case .forgottenStandby, .hastyStandby: .sharedComplete
         case .forgottenSession: .lossesAreReported
         case .unwritableOwner: .storingGatewayReads
@@ -227,7 +229,7 @@ package enum PlantedBug: String, CaseIterable, Sendable {
         case .selfishSurvivor, .slowSurvivor:
             scenario.faults = FaultSet()
             scenario.ending = .loneSurvivor
-        case .overtakingReport, .ownerByDecoder, .brokerByName:
+        case .overtakingReport, .ownerByDecoder, .brokerByName, .unsharedBatch:
             scenario.faults = FaultSet([.sharedBroker, .routeChange])
             scenario.ending = .plain
         case .forgottenStandby:
@@ -270,7 +272,7 @@ package enum PlantedBug: String, CaseIterable, Sendable {
         case .sameDice, .raisedIncarnation, .forgedMember, .divergingReplica, .deafMember, .lostCopies, .secretUploads,
             .chatter, .selfishSurvivor, .slowSurvivor, .hastyLeave, .forgottenKey, .strictReader, .overtakingReport,
             .ownerByDecoder, .brokerByName, .forgottenStandby, .hastyStandby, .unwritableOwner, .privateDeadband,
-            .slowCopies, .ignoredAcks, .localLosses:
+            .slowCopies, .ignoredAcks, .localLosses, .unsharedBatch:
             3
         case .endlessWait, .agelessCopies: 2
         default: 1

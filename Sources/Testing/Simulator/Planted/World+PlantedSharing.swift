@@ -8,11 +8,16 @@ import TOMLConfiguration
 
 /// Planted bugs between a gateway's ``SharedBroker`` and the cluster.
 extension World {
-    func sharedRoute(_ route: BrokerRoute) -> RouteID {
-        guard has(.ownerByDecoder) else { return route.id }
-        return RouteID(
-            route.id.rawValue
-                ^ "\(route.device.rules.map(\.scale)) \(route.device.mqtt?.decoding.unit ?? "")".stableHash)
+    func tamper(_ route: BrokerRoute) -> BrokerRoute {
+        guard has(.ownerByDecoder) else { return route }
+        let scales = route.device.rules.filter { $0.deadband == nil }.map(\.scale)
+        let decoding = "\(scales) \(route.device.mqtt?.decoding.unit ?? "")"
+        return route.identified(as: RouteID(route.id.rawValue ^ decoding.stableHash))
+    }
+
+    /// What the plan of a gateway with the planted bug learns of the sharing.
+    func tamper(_ decisions: [SharedDecision]) -> [SharedDecision] {
+        has(.unsharedBatch) ? decisions.map { _ in .process } : decisions
     }
 
     /// What a gateway with the planted bug reads from its ring.

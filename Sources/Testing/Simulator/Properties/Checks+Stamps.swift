@@ -25,13 +25,13 @@ extension World {
     }
 
     /// Call it before a gateway stores a message. It may be a copy only if no gateway within reach knows of the first.
-    func checkCopy(_ claim: SiteLink.Claim, at gateway: SimulatedGateway, _ site: SharedSite) {
-        guard let plugin = site.plugin, claim.mark != nil else { return }
+    func checkCopy(ofStamped message: Int, at gateway: SimulatedGateway, _ site: SharedSite) {
+        guard let plugin = site.plugin else { return }
         noteSplit(site)
-        let earlier = plugin.copies[claim.message, default: []].map { site.copies[$0] }
-        plugin.copies[claim.message, default: []].append(site.copies.count)
+        let earlier = plugin.copies[message, default: []].map { site.copies[$0] }
+        plugin.copies[message, default: []].append(site.copies.count)
         guard let copy = earlier.first(where: { isKnown($0, to: gateway, plugin) }) else { return }
-        fail(.sharedOnce, gateway, describe(claim.message, of: 1, [copy], site) + ", and now again")
+        fail(.sharedOnce, gateway, describe(message, of: 1, [copy], site) + ", and now again")
     }
 
     private func isKnown(_ copy: SharedSite.Copy, to gateway: SimulatedGateway, _ plugin: SitePlugin)

@@ -1,3 +1,4 @@
+import Batches
 import Decoders
 import Devices
 import Environment
@@ -15,15 +16,13 @@ struct DeadbandDevices {
     private var devices: [DeviceID: DeviceState] = [:]
 
     /// Returns `true` if the device drops the message.
-    mutating func process(_ message: SiteMessage, for id: DeviceID, takenOverAt: Int64?, now: MonotonicInstant) -> Bool
-    {
-        let timestamp = Timestamp(
-            boot: BootID(high: 0, low: 0), uptime: Self.uptime(message.publishedAt), wallOffset: Microseconds(0),
-            isTrusted: true)
+    mutating func process(
+        _ routed: RoutedMessage, level: UInt64, for id: DeviceID, knowsPeers: Bool, now: MonotonicInstant
+    ) -> Bool {
         var input = RoutedMessage(
-            message: Message(topic: message.topic, payload: Array("\(message.level)".utf8)), decoder: NumberDecoder(),
-            timestamp: timestamp, rules: Self.rules)
-        input.takenOverAt = takenOverAt.map(Self.uptime)
+            message: Message(topic: routed.message.topic, payload: Array("\(level)".utf8)), decoder: NumberDecoder(),
+            timestamp: routed.timestamp, rules: Self.rules)
+        if knowsPeers { input.takenOverAt = routed.takenOverAt }
         return devices[id, default: DeviceState(id: id, createdAt: now)].process([input], now: now).readings.isEmpty
     }
 
@@ -32,15 +31,13 @@ struct DeadbandDevices {
         for id in ids where devices[id] == nil { devices[id] = DeviceState(id: id, createdAt: now) }
     }
 
-    mutating func leaveToPeer(_ message: SiteMessage, for id: DeviceID) {
-        devices[id]?.leaveToPeer(topic: message.topic, at: Self.uptime(message.publishedAt))
+    mutating func leaveToPeer(_ message: BatchPlan.PeerMessage) {
+        devices[message.device]?.leaveToPeer(topic: message.topic, at: message.uptime)
     }
 
-    mutating func reconnected(at time: Int64) {
-        for id in devices.keys { devices[id]?.leaveToPeer(topic: nil, at: Self.uptime(time)) }
+    mutating func reconnected(at uptime: Microseconds) {
+        for id in devices.keys { devices[id]?.leaveToPeer(topic: nil, at: uptime) }
     }
-
-    private static func uptime(_ time: Int64) -> Microseconds { Microseconds(time / 1000) }
 }
 
 extension SiteMessage {

@@ -29,9 +29,11 @@ struct SiteFile {
     }
 
     func routes(_ catalog: DeviceCatalog) -> [BrokerRoute] {
-        var lines = ["[[broker]]", "name = \"\(SharedSite.name)\"", "url = \"mqtt://broker\""]
+        var lines: [String] = []
         func device(_ id: String, _ settings: String...) {
             lines += ["[[device]]", "id = \"\(id)\"", "driver = \"mqtt\""] + settings
+            // Only the messages of such devices are noted for ``DeadbandDevices``.
+            lines.append("rules.\"*\" = { deadband = 0.5 }")
         }
         let number = "decoder = \"number\""
         let plug = ["", "socket-", "outlet-"][plugName % 3]
@@ -39,7 +41,12 @@ struct SiteFile {
         device("found-{device}", "discover = \"home-assistant\"")
         if readsPumps { device("pump-{device}", "topic = \"pump/{device}\"", number, "unit = \"\(unit)\"") }
         if readsBoiler { device("boiler", "topic = \"plant/boiler\"", number) }
-        let text = lines.joined(separator: "\n") + "\n"
+        return Self.routes(of: lines, catalog)
+    }
+
+    static func routes(of devices: [String], _ catalog: DeviceCatalog = DeviceCatalog(source)) -> [BrokerRoute] {
+        let broker = ["[[broker]]", "name = \"\(SharedSite.name)\"", "url = \"mqtt://broker\""]
+        let text = (broker + devices).joined(separator: "\n") + "\n"
         let loaded = GatewayConfiguration.load(text: text, path: "/covey.toml", files: .none, zone: .utc)
         guard let routes = try? loaded.get().routes(from: SharedSite.name, catalog: { _ in catalog }) else {
             preconditionFailure("the configuration has errors: \(loaded)")

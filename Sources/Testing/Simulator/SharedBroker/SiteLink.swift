@@ -1,3 +1,4 @@
+import Batches
 import Devices
 import Environment
 import GatewayCore
@@ -15,14 +16,17 @@ final class SiteLink {
         let arrival: MonotonicInstant
     }
 
-    /// A message for one device.
-    struct Claim: Sendable {
-        let message: Int
-        let device: DeviceID
-        /// Its index in its batch.
+    /// Identifies a message for as long as this process may take it over.
+    struct Arrival: Hashable {
+        let time: MonotonicInstant
         let place: Int
-        /// `nil` without a stamp.
-        let mark: StampMark?
+    }
+
+    /// A closed batch while the owners of its messages are unknown.
+    struct Undecided {
+        var plan: BatchPlan
+        let offers: [SharedMessage]
+        let times: [MessageTime]
     }
 
     /// Messages that are being made durable.
@@ -34,8 +38,12 @@ final class SiteLink {
     }
 
     var broker: SharedBroker
-    var routes: [BrokerRoute] = []
-    var router = TopicRouter(routes: [], roster: DeviceRegistry())
+    let isShared: Bool
+    var planner: BatchPlanner = BatchPlanner(routes: [], roster: DeviceRegistry())
+    /// The clock of the broker's plugin, as this connection has measured it.
+    var brokerClock: BrokerClock?
+    /// The index of each message in ``SharedSite/messages``.
+    var numbers: [Arrival: Int] = [:]
     var classifier = MessageClassifier(clientID: "", receiveMaximum: 4096)
     var isConnected = false
     var endedAt: Int64?
@@ -58,8 +66,7 @@ final class SiteLink {
     let startedAt: Int64
     /// Number of the batch. Events of earlier ones are void.
     var batchNumber = 0
-    /// The claims of a closed batch while their owners are unknown.
-    var undecided: [SharedMessage]?
+    var undecided: Undecided?
     /// The batch is closed, so the socket is not read.
     var isBusy = false
     var commit: Commit?
@@ -75,10 +82,13 @@ final class SiteLink {
     /// The members that it last heard to be present.
     var present: [NodeID] = []
 
-    init(_ broker: SharedBroker, startedAt: Int64) {
+    init(_ broker: SharedBroker, isShared: Bool, startedAt: Int64) {
+        self.isShared = isShared
         self.startedAt = startedAt
         self.broker = broker
     }
+
+    var routes: [BrokerRoute] { planner.routes }
 
     var isIdle: Bool {
         isConnected && socket.isEmpty && batch.isEmpty && owed.isEmpty && toTake.isEmpty && takeover == nil

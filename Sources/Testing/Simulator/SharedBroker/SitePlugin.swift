@@ -50,9 +50,13 @@ final class SitePlugin {
         counters[topic] = counter
         return BrokerStamp(
             run: run, birth: counter.birth, number: counter.number,
-            time: UnixTime((BoardClock.worldWall + time / 1000) / 1000),
-            uptime: time / SimulatedTime.millisecond, boot: 1)
+            time: Self.wall(at: time),
+            uptime: time / SimulatedTime.millisecond, boot: Self.boot)
     }
+
+    static let boot: UInt32 = 1
+
+    static func wall(at time: Int64) -> UnixTime { UnixTime((BoardClock.worldWall + time / 1000) / 1000) }
 
     func restart() {
         run += 1

@@ -1,8 +1,10 @@
+import Batches
 import Devices
 import Environment
 import GatewayCore
 import GatewaySetup
 import LogFormat
+import MQTTLink
 import MQTTSession
 import Model
 import RingLog
@@ -25,93 +27,60 @@ extension World {
         link.awaitsPeers = hasStamps && link.broker.usesStamps == nil
         guard !link.awaitsPeers else { return link.broker.noteWait(now: now(gateway)) }
         link.usesStamps = hasStamps && link.broker.usesStamps == true
-        let stored = findStored(link, of: gateway, site)
-        var claims: [SharedMessage] = []
-        for (place, inbound) in link.batch.enumerated() {
-            let number = inbound.delivery.message
-            let packetID = inbound.delivery.packetID
-            if packetID > 0 { link.classifier.handedOver(messageID: packetID) }
-            let message = site.messages[number]
-            guard !stored.contains(place) else { continue }
-            for target in link.router.route(Message(topic: message.topic, payload: [])).targets {
-                site.record.received(number, by: gateway.index, at: time)
-                let (route, stamp) = (sharedRoute(link.routes[target.route]), message.stamp)
-                claims.append(
-                    SharedMessage(
-                        route: route, topic: message.topic.stableHash, hash: message.hash, bytes: 100,
-                        arrival: inbound.arrival,
-                        messageID: packetID, isRedelivery: inbound.kind.isRedelivery,
-                        wasInFlight: inbound.kind.wasInFlight,
-                        isQueued: isQueued(at: place, of: gateway, link, site), stamp: stamp,
-                        payload: SiteLink.Claim(
-                            message: number, device: target.device, place: place,
-                            mark: stamp?.mark(onRoute: route.rawValue))))
-            }
+        let batch: LinkBatch = handOver(link, site)
+        let suspects: StoredMessages = batch.suspects(usesStamps: link.usesStamps)
+        let stored = gateway.withCore { suspects.isEmpty ? [] : suspects.find(in: $0, session: SharedSite.name).stored }
+        let moment: Timestamp = gateway.clock.timestamp(time, jitter: 0)
+        let times: [MessageTime] = MessageTime.all(of: batch, now: now(gateway), timestamp: moment, anchors: [])
+        var plan: BatchPlan = link.planner.route(
+            batch, times: times, stored: Set(stored ?? []), usesStamps: link.usesStamps,
+            in: BatchPlanner.Surroundings(now: now(gateway), wall: moment.wall))
+        for claim in plan.claims where claim.device != nil {
+            site.record.received(link.number(of: claim), by: gateway.index, at: time)
         }
-        guard !claims.isEmpty else { return endBatch(of: gateway, link, site) }
-        link.undecided = claims
+        let offers: [SharedMessage] = plan.offers(isShared: link.isShared, sharesGuesses: link.isShared)
+        link.undecided = SiteLink.Undecided(plan: plan, offers: offers, times: times)
         decide(gateway, link, site)
         planWake(link, of: gateway)
     }
 
-    /// As in the daemon, a message without a stamp is late if the next one with a stamp was late at its arrival.
-    private func isQueued(at place: Int, of gateway: SimulatedGateway, _ link: SiteLink, _ site: SharedSite) -> Bool {
-        let next = link.batch[place...].firstIndex { site.messages[$0.delivery.message].stamp != nil }
-        guard link.usesStamps, let next else { return link.batch[place].kind.isQueued }
-        let arrival = gateway.clock.moment(of: link.batch[next].arrival)
-        let delay = arrival - site.messages[link.batch[next].delivery.message].publishedAt
-        let isLate = delay > (link.batch[next].kind.isQueued ? 1 : 10) * SimulatedTime.second
-        return isLate || next != place && link.batch[place].kind.isQueued
-    }
-
-    private func findStored(_ link: SiteLink, of gateway: SimulatedGateway, _ site: SharedSite) -> [Int] {
-        var suspects = StoredMessages()
-        for (place, inbound) in link.batch.enumerated()
-        where !link.usesStamps || site.messages[inbound.delivery.message].stamp == nil {
-            suspects.add(
-                at: place, messageID: inbound.delivery.packetID, qos: inbound.delivery.qos,
-                isRedelivery: inbound.kind.isRedelivery, isQueued: inbound.kind.isQueued,
-                hasRestartedID: inbound.kind.hasRestartedID, hash: { site.messages[inbound.delivery.message].hash })
+    /// Returns the batch as the link gives it to the daemon.
+    private func handOver(_ link: SiteLink, _ site: SharedSite) -> LinkBatch {
+        for inbound in link.batch {
+            guard let stamp: BrokerStamp = site.messages[inbound.delivery.message].stamp else { continue }
+            link.brokerClock?.observe(stamp, arrival: inbound.arrival)
         }
-        guard !suspects.isEmpty else { return [] }
-        let answer = gateway.withCore { core in
-            suspects.find(
-                redeliveries: { core.redeliveries(broker: SharedSite.name, $0, areLast: $1) },
-                replays: { core.replays(broker: SharedSite.name, $0, evidence: $1) })
+        let messages: [InboundMessage] = link.batch.enumerated().map { place, inbound in
+            let (delivery, sent) = (inbound.delivery, site.messages[inbound.delivery.message])
+            if delivery.packetID > 0 { link.classifier.handedOver(messageID: delivery.packetID) }
+            link.numbers[SiteLink.Arrival(time: inbound.arrival, place: place)] = delivery.message
+            var message = InboundMessage(
+                Message(topic: sent.topic, payload: Array("\(sent.content)".utf8)), id: delivery.packetID,
+                qos: delivery.qos, kind: inbound.kind, arrival: inbound.arrival)
+            message.stamp = sent.stamp.flatMap { link.brokerClock?.date($0, arrival: inbound.arrival) }
+            return message
         }
-        return answer?.stored ?? []
+        return LinkBatch(messages: messages, reason: link.isWindowFull ? .inFlight : .window)
     }
 
     /// Offers a closed batch to the feed, and commits this gateway's share.
     func decide(_ gateway: SimulatedGateway, _ link: SiteLink, _ site: SharedSite) {
-        guard gateway.process?.site === link, let claims = link.undecided,
-            let (decisions, batch) = link.broker.admit(claims, usesStamps: link.usesStamps, now: now(gateway))
+        guard gateway.process?.site === link, var open: SiteLink.Undecided = link.undecided,
+            let (decisions, batch) = open.offers.isEmpty
+                ? ([], nil) : link.broker.admit(open.offers, usesStamps: link.usesStamps, now: now(gateway))
         else { return }
         link.undecided = nil
         traceLine(
-            "gateway \(gateway.index) admits \(zip(claims, decisions).map { "#\($0.claim.message) \($1)\($0.isQueued ? " queued" : "")" })"
+            "gateway \(gateway.index) admits \(zip(open.offers, decisions).map { "#\(link.number(of: $0.claim)) \($1)\($0.isQueued ? " queued" : "")" })"
         )
-        let own = zip(claims, decisions).filter { $1 == .process }.map(\.0.claim)
-        link.deadbands.add(own.map(\.device), now: now(gateway))
-        for (claim, decision) in zip(claims, decisions) where decision != .process && !has(.privateDeadband) {
-            link.deadbands.leaveToPeer(site.messages[claim.claim.message], for: claim.claim.device)
+        open.plan.share(by: tamper(decisions), isShared: link.isShared)
+        if link.usesStamps {
+            link.admitted.formUnion(open.offers.filter { $0.stamp != nil }.map { link.number(of: $0.claim) })
         }
-        if link.usesStamps { link.admitted.formUnion(claims.filter { $0.stamp != nil }.map(\.claim.message)) }
-        let age = Microseconds((time - site.messages[claims[0].claim.message].publishedAt) / 1000)
-        let oldest = gateway.clock.isTrusted ? gateway.clock.timestamp(time, jitter: 0).earlier(by: age).wall : nil
-        step(.batch(oldest: oldest, hasBacklog: claims.contains { $0.isQueued }), link, of: gateway)
+        step(open.times.batchEvent, link, of: gateway)
         guard gateway.process?.site === link else { return }
-        guard !own.isEmpty else {
-            if let batch { step(.durable(batch), link, of: gateway) }
-            return endBatch(of: gateway, link, site)
-        }
-        let marks = own.map { claim -> DeliveryMark? in
-            let packetID = link.batch[claim.place].delivery.packetID
-            let hash = site.messages[claim.message].hash
-            guard packetID > 0, !link.usesStamps || claim.mark == nil else { return nil }
-            return gateway.withCore { $0.mark(broker: SharedSite.name, message: packetID, hash: hash) }
-        }
-        submit(own, marks: marks, batch: batch, of: gateway, site) { link.commit = $0 }
+        let numbers: [Int] = link.batch.map(\.delivery.message)
+        submit(open.plan, numbers: numbers, batch: batch, isTakeover: false, of: gateway, link, site)
     }
 
     /// Commits the next messages that other gateways did not, one part after the other.
@@ -119,52 +88,73 @@ extension World {
         guard gateway.process?.site === link, link.takeover == nil, !link.toTake.isEmpty, gateway.leaving == nil
         else { return }
         let (batch, messages) = link.toTake.removeFirst()
-        let claims = link.broker.dequeue(batch, messages, now: now(gateway)).map(\.claim)
-        traceLine("gateway \(gateway.index) takes over \(claims.map { "#\($0.message)" })")
-        submit(claims, marks: claims.map { _ in nil }, batch: batch, isTakeover: true, of: gateway, site) {
-            link.takeover = $0
+        let taken: [SharedMessage] = link.broker.dequeue(batch, messages, now: now(gateway))
+        let numbers: [Int] = taken.map { link.number(of: $0.claim) }
+        traceLine("gateway \(gateway.index) takes over \(numbers.map { "#\($0)" })")
+        let plan = BatchPlan(takingOver: taken, at: gateway.clock.timestamp(time, jitter: 0).uptime)
+        submit(plan, numbers: numbers, batch: batch, isTakeover: true, of: gateway, link, site)
+    }
+
+    /// - Parameter numbers: The message at each place of the plan.
+    private func submit(
+        _ plan: BatchPlan, numbers: [Int], batch: BatchID?, isTakeover: Bool, of gateway: SimulatedGateway,
+        _ link: SiteLink, _ site: SharedSite
+    ) {
+        var plan: BatchPlan = plan
+        link.planner.assign(&plan, series: nil)
+        let first = site.copies.count
+        let devices: [DeviceID] = decode(&plan, numbers: numbers, at: gateway, link, site)
+        let session: String? = isTakeover ? nil : gateway.withCore { $0.session(of: SharedSite.name) }
+        var submission: Submission = plan.submission(session: session, broker: SharedSite.name)
+        guard isTakeover || !submission.entries.isEmpty || !submission.counts.isEmpty else {
+            if let batch { step(.durable(batch), link, of: gateway) }
+            return endBatch(of: gateway, link, site)
+        }
+        if isClusterDisturbed { site.record.noteDisturbance(time...time) }
+        let commit = SiteLink.Commit(ticket: Ticket(nextTicket), batch: batch, copies: first..<site.copies.count)
+        nextTicket += 1
+        submission.ticket = commit.ticket
+        if isTakeover { link.takeover = commit } else { link.commit = commit }
+        let earlier: [UInt64] = rejections(of: devices, at: gateway)
+        step(gateway, .submitted(submission))
+        for (index, count) in rejections(of: devices, at: gateway).enumerated() where count > earlier[index] {
+            site.rejected.insert(site.copies[first + index].message)
         }
     }
 
-    private func submit(
-        _ claims: [SiteLink.Claim], marks: [DeliveryMark?], batch: BatchID?, isTakeover: Bool = false,
-        of gateway: SimulatedGateway, _ site: SharedSite, begin: (SiteLink.Commit) -> Void
-    ) {
-        if isClusterDisturbed { site.record.noteDisturbance(time...time) }
-        let first = site.copies.count
-        let entries = zip(claims, marks).map { claim, mark in
+    /// Stands for the devices: each message gives one reading with a number of its own. Returns the device of each.
+    private func decode(
+        _ plan: inout BatchPlan, numbers: [Int], at gateway: SimulatedGateway, _ link: SiteLink, _ site: SharedSite
+    ) -> [DeviceID] {
+        link.deadbands.add(plan.shares.map(\.device), now: now(gateway))
+        for message in plan.peerMessages where !has(.privateDeadband) { link.deadbands.leaveToPeer(message) }
+        let routed = plan.shares.flatMap { share in
+            zip(share.places, share.messages).map { (place: $0, message: $1, device: share.device) }
+        }
+        return routed.sorted { ($0.place, $0.device) < ($1.place, $1.device) }.map { place, message, device in
+            let number: Int = numbers[place]
             let value = reference.newValue(at: time)
-            checkCopy(claim, at: gateway, site)
+            let mark: StampMark? = plan.claims.first { $0.place == place && $0.device == device }?.mark
+            if mark != nil { checkCopy(ofStamped: number, at: gateway, site) }
             var copy = SharedSite.Copy(
-                message: claim.message, gateway: gateway.index, value: value, admittedAt: time, mark: claim.mark)
-            if let link: SiteLink = gateway.process?.site {
-                copy.unwritableSince = link.unwritableSince
-                copy.device = claim.device
-                copy.isWithinDeadband = link.deadbands.process(
-                    site.messages[claim.message], for: claim.device,
-                    takenOverAt: isTakeover && !has(.privateDeadband) ? time : nil, now: now(gateway))
-            }
+                message: number, gateway: gateway.index, value: value, admittedAt: time, mark: mark)
+            copy.unwritableSince = link.unwritableSince
+            copy.device = device
+            copy.isWithinDeadband = link.deadbands.process(
+                message, level: site.messages[number].level, for: device, knowsPeers: !has(.privateDeadband),
+                now: now(gateway))
             site.copies.append(copy)
             // The checks of sinks count by device, and expect each device at one gateway.
-            let series = Series(device: DeviceID("g\(gateway.index)-\(claim.device)"), metric: "value")
-            return Entry(
-                [Reading(series: series, timestamp: timestamp(gateway), value: .number(Double(value)))], mark: mark,
-                stamps: claim.mark.map { EntryStamps([$0], broker: SharedSite.name) })
-        }
-        let ticket = Ticket(nextTicket)
-        nextTicket += 1
-        begin(SiteLink.Commit(ticket: ticket, batch: batch, copies: first..<site.copies.count))
-        let earlier: [UInt64] = rejections(of: entries, at: gateway)
-        step(gateway, .submitted(Submission(entries: entries, counts: [], window: .zero, ticket: ticket)))
-        for (index, count) in rejections(of: entries, at: gateway).enumerated() where count > earlier[index] {
-            site.rejected.insert(claims[index].message)
+            let series = Series(device: DeviceID("g\(gateway.index)-\(device)"), metric: "value")
+            plan.add([Reading(series: series, timestamp: timestamp(gateway), value: .number(Double(value)))], at: place)
+            return series.device
         }
     }
 
-    /// For each entry, the number of its device's readings that the full ring has rejected so far.
-    private func rejections(of entries: [Entry], at gateway: SimulatedGateway) -> [UInt64] {
+    /// For each device, the number of its readings that the full ring has rejected so far.
+    private func rejections(of devices: [DeviceID], at gateway: SimulatedGateway) -> [UInt64] {
         let reason: String = GatewayCore.IntakeLoss.ringFull.rawValue
-        return entries.map { gateway.process?.core.ledger[$0.readings[0].series.device].dropped[reason] ?? 0 }
+        return devices.map { gateway.process?.core.ledger[$0].dropped[reason] ?? 0 }
     }
 
     /// Equal messages are matched with their reports only within this time.
@@ -208,6 +198,14 @@ extension SiteMessage {
     var hash: UInt64 { "\(topic) \(content)".stableHash }
 }
 
-extension SharedMessage {
-    fileprivate var claim: SiteLink.Claim { payload(as: SiteLink.Claim.self) }
+extension SiteLink {
+    /// `true` if the broker sends no more until this link acknowledges.
+    var isWindowFull: Bool { batch.count { $0.delivery.qos > 0 } + owed.count >= SiteSession.window }
+
+    fileprivate func number(of claim: Claim) -> Int {
+        guard let number: Int = numbers[Arrival(time: claim.inbound.arrival, place: claim.place)] else {
+            preconditionFailure("this link has not read the message")
+        }
+        return number
+    }
 }

@@ -1,3 +1,4 @@
+import Batches
 import Decoders
 import Devices
 import Environment
@@ -18,7 +19,7 @@ extension World {
             location: location, node: view?.own ?? NodeID(high: 0, low: 0), reporter: site.random.next(),
             isShared: view != nil,
             saved: tamper(saved))
-        let link = SiteLink(broker, startedAt: time)
+        let link = SiteLink(broker, isShared: view != nil, startedAt: time)
         gateway.process?.site = link
         if site.files[gateway.index].plugName != site.plugName {
             // Its own file was edited while it was away, or it gets the site file after its start.
@@ -133,9 +134,8 @@ extension World {
         site.record.noteRouteChange(
             of: gateway.index, removed: removed.map(\.topic.filter),
             hasAdded: routes.count > link.routes.count - removed.count, at: time)
-        link.routes = routes
-        link.router = TopicRouter(routes: routes.map(\.topic), roster: DeviceRegistry())
-        step(.routes(routes.map(sharedRoute)), link, of: gateway)
+        link.planner.setRoutes(routes.map(tamper))
+        step(.routes(link.routes.map(\.id)), link, of: gateway)
         schedule(latency(site), gateway, .site(.subscribe(connection: link.connection)))
     }
 
@@ -144,7 +144,7 @@ extension World {
         let new = filters.filter { !site.sessions[gateway.index].filters.contains($0) }
         site.record.noteSubscription(new, at: time)
         site.sessions[gateway.index].filters = filters
-        if site.plugin != nil { step(.granted(link.routes.map(sharedRoute)), link, of: gateway) }
+        if site.plugin != nil { step(.granted(link.routes.map(\.id)), link, of: gateway) }
     }
 
     // MARK: The connection
@@ -159,7 +159,13 @@ extension World {
         site.record.noteConnection(of: gateway.index, at: time)
         link.isConnected = true
         link.connection += 1
-        if !has(.privateDeadband) { link.deadbands.reconnected(at: time) }
+        link.planner.reconnected()
+        link.brokerClock = BrokerClock(
+            time: SitePlugin.wall(at: time), uptime: time / SimulatedTime.millisecond, boot: SitePlugin.boot,
+            now: now(gateway))
+        if link.isShared, !has(.privateDeadband) {
+            link.deadbands.reconnected(at: gateway.clock.timestamp(time, jitter: 0).uptime)
+        }
         link.classifier.connecting(away: link.endedAt.map { .nanoseconds(time - $0) }, now: now(gateway))
         link.classifier.connected(sessionPresent: isPresent, filters: [], now: now(gateway))
         if !isPresent { step(gateway, .sessionLost(SharedSite.name)) }
@@ -206,7 +212,7 @@ extension World {
         }
         guard !link.batch.isEmpty else { return }
         // The link learns the broker's window, and closes a batch that has filled it.
-        let isFull = link.batch.count { $0.delivery.qos > 0 } + link.owed.count >= SiteSession.window
+        let isFull = link.isWindowFull
         guard wasEmpty || isFull else { return }
         let window = min(site.commitWindows[gateway.index], isFull ? 20 : .max)
         schedule(window * SimulatedTime.millisecond, gateway, .site(.close(batch: link.batchNumber)))

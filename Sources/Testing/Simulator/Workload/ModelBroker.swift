@@ -1,11 +1,17 @@
+import Devices
+import MQTTSession
 import Model
 
 /// A message from a device to a broker.
 struct PublishedMessage {
-    let hash: UInt64
+    /// Messages with equal numbers have equal payloads.
+    let content: UInt64
     /// The device that sent it, and its measurements.
     let device: DeviceID
     let values: [(metric: String, value: Int)]
+
+    var message: Message { Message(topic: BrokerSession.topic, payload: Array(String(content).utf8)) }
+    var hash: UInt64 { message.deliveryHash }
 }
 
 /// A broker with the session of one gateway. It keeps messages until they are acknowledged, up to its limits.

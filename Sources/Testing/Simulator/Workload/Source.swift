@@ -1,4 +1,5 @@
 import GatewayCore
+import GatewaySetup
 import MQTTSession
 import Model
 
@@ -33,6 +34,8 @@ struct BrokerSession {
     /// Both match every topic of the model, so a broker may send a copy for each.
     static let filters = ["site/#", "site/+"]
     static let topic = "site/1"
+    static let routes: [BrokerRoute] = SiteFile.routes(
+        of: ["[[device]]", "id = 'site'", "driver = 'mqtt'", "topic = '\(topic)'", "decoder = 'number'"])
 
     var classifier = MessageClassifier(clientID: "", receiveMaximum: 4096, held: filters)
     var subscriptions = SubscriptionState(wanted: filters)

@@ -1,6 +1,9 @@
+import Batches
+import Devices
 import Environment
 import GatewayCore
 import LogFormat
+import MQTTLink
 import MQTTSession
 import Model
 import RingLog
@@ -35,8 +38,8 @@ extension World {
         // distinguished from the one that had its id before, so there are none then.
         let isSwitch = streams.workload.isOne(in: scenario.seed.isMultiple(of: 3) ? 1 : 4)
         let isState = isSwitch && !scenario.faults.contains(.brokerSetBack)
-        let hash = isState ? UInt64(streams.workload.draw(1, 3)) : streams.workload.next() >> 24
-        return PublishedMessage(hash: hash, device: device, values: values)
+        let content = isState ? UInt64(streams.workload.draw(1, 3)) : streams.workload.next() >> 24
+        return PublishedMessage(content: content, device: device, values: values)
     }
 
     // MARK: The gateway's end
@@ -107,66 +110,61 @@ extension World {
         }
     }
 
-    /// Submits the batch to the core as the daemon does.
+    /// Takes the batch through its plan, with numbered values in place of decoded ones, and submits it to the core.
     func handOver(_ gateway: SimulatedGateway, _ index: Int) {
         let name = gateway.sources[index].name
         let batch = gateway.sources[index].session.batch
-        let stored = findStored(batch, of: gateway.sources[index], gateway)
+        let messages: [InboundMessage] = batch.map { inbound in
+            var message = InboundMessage(
+                inbound.delivery.message.message, id: inbound.delivery.packetID, qos: 1, kind: inbound.kind,
+                arrival: now(gateway))
+            if has(.countedCopies) { message.isFurtherCopy = false }
+            return message
+        }
+        let closed = LinkBatch(messages: messages, reason: .window)
+        let stored = findStored(closed.suspects(usesStamps: false), batch, of: gateway.sources[index], gateway)
         traceLine(
             "gateway \(gateway.index) reads \(batch.map(\.delivery)) from \(name), already stored: \(stored.sorted())")
-        var entries: [Entry] = []
-        var counts: [(device: DeviceID, counts: StreamCounts)] = []
-        for (place, inbound) in batch.enumerated() {
-            let delivery = inbound.delivery
-            let message = inbound.delivery.message
-            gateway.sources[index].session.classifier.handedOver(messageID: delivery.packetID)
-            var readings: [Reading] = []
-            if inbound.kind.isFurtherCopy, !has(.countedCopies) {
-                // Only acknowledged: the first copy is stored.
-            } else if stored.contains(place) {
-                var duplicate = StreamCounts()
-                duplicate.received = 1
-                duplicate.duplicate = 1
-                counts.append((message.device, duplicate))
-            } else {
-                readings = message.values.map { metric, value in
-                    // The first delivery may be stored already.
-                    if reference.delivered.insert(value).inserted { reference.createdAt[value] = time }
-                    return Reading(
-                        series: Series(device: message.device, metric: metric), timestamp: timestamp(gateway),
-                        value: self.value(numbered: value))
-                }
-            }
-            let mark = gateway.withCore { $0.mark(broker: name, message: delivery.packetID, hash: message.hash) }
-            entries.append(Entry(readings, mark: has(.forgottenMarks) ? nil : mark))
+        for inbound in batch {
+            gateway.sources[index].session.classifier.handedOver(messageID: inbound.delivery.packetID)
         }
-        if has(.uncountedRefusal), isTurn(10) { entries = [] }
-        if streams.workload.isOne(in: 10) { counts.append(rejection(gateway, index)) }
-        let ticket = Ticket(nextTicket)
+        let moment: Timestamp = gateway.clock.timestamp(time, jitter: 0)
+        var planner = BatchPlanner(routes: BrokerSession.routes, roster: DeviceRegistry())
+        var plan: BatchPlan = planner.route(
+            closed, times: MessageTime.all(of: closed, now: now(gateway), timestamp: moment, anchors: []),
+            stored: stored, usesStamps: false, in: BatchPlanner.Surroundings(now: now(gateway), wall: moment.wall))
+        planner.assign(&plan, series: nil)
+        for place in plan.shares.flatMap(\.places) {
+            plan.add(readings(of: batch[place].delivery.message, at: gateway)[...], at: place)
+        }
+        let session: String? = has(.forgottenMarks) ? nil : gateway.withCore { $0.session(of: name) }
+        var submission: Submission = plan.submission(session: session, broker: name)
+        if has(.uncountedRefusal), isTurn(10) { submission.entries = [] }
+        if streams.workload.isOne(in: 10) { submission.counts.append(rejection(gateway, index)) }
+        submission.ticket = Ticket(nextTicket)
         nextTicket += 1
-        gateway.sources[index].ticket = ticket
-        step(gateway, .submitted(Submission(entries: entries, counts: counts, window: .zero, ticket: ticket)))
+        gateway.sources[index].ticket = submission.ticket
+        step(gateway, .submitted(submission))
         if has(.earlyAcknowledgement) { checkAcknowledged(batch, of: gateway) }
+    }
+
+    private func readings(of message: PublishedMessage, at gateway: SimulatedGateway) -> [Reading] {
+        message.values.map { metric, value in
+            // The first delivery may be stored already.
+            if reference.delivered.insert(value).inserted { reference.createdAt[value] = time }
+            return Reading(
+                series: Series(device: message.device, metric: metric), timestamp: timestamp(gateway),
+                value: self.value(numbered: value))
+        }
     }
 
     /// Returns the indices of messages that are stored already.
     private func findStored(
-        _ batch: [BrokerSession.Inbound], of source: Source, _ gateway: SimulatedGateway
+        _ suspects: StoredMessages, _ batch: [BrokerSession.Inbound], of source: Source, _ gateway: SimulatedGateway
     ) -> Set<Int> {
         let name = source.name
-        var suspects = StoredMessages()
-        for (place, inbound) in batch.enumerated() {
-            suspects.add(
-                at: place, messageID: inbound.delivery.packetID, qos: 1, isRedelivery: inbound.kind.isRedelivery,
-                isQueued: inbound.kind.isQueued, hasRestartedID: inbound.kind.hasRestartedID,
-                hash: { inbound.delivery.message.hash })
-        }
         guard !suspects.isEmpty else { return [] }
-        let answer = gateway.withCore { core in
-            suspects.find(
-                redeliveries: { core.redeliveries(broker: name, $0, areLast: $1) },
-                replays: { core.replays(broker: name, $0, evidence: $1) })
-        }
+        let answer = gateway.withCore { suspects.find(in: $0, session: name) }
         // With a new packet id, a stored message cannot be distinguished from a later one with the same content.
         let isNumberedAnew = source.broker?.traits.restartsPacketIDs ?? false
         let renumbered = batch.indices.filter { isNumberedAnew && batch[$0].delivery.isDuplicate }

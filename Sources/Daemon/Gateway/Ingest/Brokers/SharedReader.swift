@@ -1,3 +1,4 @@
+import Batches
 import Devices
 import Environment
 import GatewayCore
@@ -157,8 +158,7 @@ actor SharedReader {
     /// Call it between the admission of a batch and its commit, which then saves the gaps that it has shown.
     func received(_ times: [MessageTime]) async {
         applyLinkEvents()
-        let oldest = times.first.flatMap { $0.timestamp.isTrusted ? $0.timestamp.wall : nil }
-        await perform(.batch(oldest: oldest, hasBacklog: times.contains { $0.isQueued }))
+        await perform(times.batchEvent)
     }
 
     func setClient(_ client: BrokerClient) async { await perform(.client(client)) }

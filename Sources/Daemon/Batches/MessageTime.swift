@@ -1,16 +1,18 @@
+// Pure.
 import Devices
-import Environment
-import LogFormat
-import MQTTLink
+package import Environment
+package import LogFormat
+package import MQTTLink
 import MQTTSession
-import Model
+package import Model
+package import SharedFeeds
 
 /// The time that the readings of a message get. See ``RoutedMessage``.
-struct MessageTime: Sendable {
-    var timestamp: Timestamp
+package struct MessageTime: Sendable {
+    package internal(set) var timestamp: Timestamp
     var isQueued: Bool
     /// `nil` unless the message has a stamp that says when it reached the broker.
-    var delay: Duration?
+    package internal(set) var delay: Duration?
     /// See ``RoutedMessage/retainedSince``.
     var retainedSince: Timestamp?
 
@@ -22,7 +24,7 @@ struct MessageTime: Sendable {
     /// The times of the messages of a batch.
     ///
     /// - Parameter anchors: Needed for messages from before the last boot of the broker's machine.
-    static func all(of batch: LinkBatch, now: MonotonicInstant, timestamp: Timestamp, anchors: [ClockAnchor])
+    package static func all(of batch: LinkBatch, now: MonotonicInstant, timestamp: Timestamp, anchors: [ClockAnchor])
         -> [MessageTime]
     {
         var times = batch.messages.map { inbound in
@@ -74,5 +76,15 @@ struct MessageTime: Sendable {
 
     private func earlier(by microseconds: Int64) -> MessageTime {
         MessageTime(timestamp: timestamp.earlier(by: Microseconds(microseconds)), isQueued: isQueued, delay: delay)
+    }
+}
+
+extension [MessageTime] {
+    /// The news for the ``SharedBroker``. Send it between the sharing of a batch and its commit, which then saves the
+    /// gaps that it has shown.
+    package var batchEvent: SharedBrokerEvent {
+        .batch(
+            oldest: first.flatMap { $0.timestamp.isTrusted ? $0.timestamp.wall : nil },
+            hasBacklog: contains { $0.isQueued })
     }
 }

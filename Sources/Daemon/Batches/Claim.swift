@@ -1,22 +1,23 @@
+// Pure.
 import Devices
 import Environment
 import GatewaySetup
-import LogFormat
-import MQTTLink
+package import LogFormat
+package import MQTTLink
 import MQTTSession
-import Model
-import SharedFeeds
+package import Model
+package import SharedFeeds
 
 /// One message on one of its routes, with all that is needed to process it later for another gateway.
-struct Claim: Sendable {
-    let inbound: InboundMessage
+package struct Claim: Sendable {
+    package let inbound: InboundMessage
     /// Its index in its batch.
-    let place: Int
+    package internal(set) var place: Int
     let time: MessageTime
     let route: BrokerRoute
     /// `nil` if the route takes the topic but not this message. Only its stamp is stored then, so that the numbers have
     /// no gap.
-    let device: DeviceID?
+    package let device: DeviceID?
     /// For formats in which earlier messages say how to read this one.
     var decoder: (any Devices.Decoder)?
     /// The devices that have died with the Sparkplug node of a stamped message. They share its stamp.
@@ -24,7 +25,7 @@ struct Claim: Sendable {
     /// All entries that read the message, if some of them may take values from others.
     var readers: [EntryReader] = []
 
-    var mark: StampMark? { inbound.stamp?.stamp.mark(onRoute: route.id.rawValue) }
+    package var mark: StampMark? { inbound.stamp?.stamp.mark(onRoute: route.id.rawValue) }
 
     /// - Parameter isCompared: `false` saves the hashes, which only other gateways need.
     func shared(isCompared: Bool, usesStamps: Bool) -> SharedMessage {
@@ -38,4 +39,8 @@ struct Claim: Sendable {
             isRedelivery: inbound.isRedelivery, wasInFlight: inbound.wasInFlight,
             isQueued: usesStamps ? time.isQueued : inbound.isQueued, stamp: stamp, payload: self)
     }
+}
+
+extension SharedMessage {
+    package var claim: Claim { payload(as: Claim.self) }
 }

@@ -1,21 +1,18 @@
+// Pure.
 import Devices
 import GatewaySetup
 import Model
 
 /// Finds in the messages of one broker which devices and bridges are online. Each gateway must know that, whichever one
 /// stores the message.
-struct SenderNews {
-    private let directory: DeviceDirectory
+struct SenderNews: Sendable {
     /// The routes behind each zigbee2mqtt, by the topic of its state.
     private var bridges: [String: (base: String, routes: [BrokerRoute])] = [:]
     /// When the senders that are no devices yet have connected.
     private var births: [DeviceID: Microseconds] = [:]
     private(set) var replay: BridgeReplay = BridgeReplay()
 
-    init(routes: [BrokerRoute], directory: DeviceDirectory) {
-        self.directory = directory
-        setRoutes(routes)
-    }
+    init(routes: [BrokerRoute]) { setRoutes(routes) }
 
     mutating func setRoutes(_ routes: [BrokerRoute]) {
         bridges = [:]
@@ -25,14 +22,16 @@ struct SenderNews {
         }
     }
 
-    /// - Parameter isOutdated: `true` at a broker that the senders have left.
-    mutating func observe(_ message: Message, _ routing: TopicRouter.Routing, time: MessageTime, isOutdated: Bool) {
+    mutating func observe(
+        _ message: Message, _ routing: TopicRouter.Routing, time: MessageTime,
+        in surroundings: BatchPlanner.Surroundings, _ directives: inout [BatchPlan.Directive]
+    ) {
         // It runs for each message, and all these payloads end with `e` or `}`.
         guard message.payload.count < 24, [UInt8(ascii: "e"), UInt8(ascii: "}")].contains(message.payload.last),
-            !isOutdated
+            !surroundings.hasLostAddress
         else { return }
         if let isOnline: Bool = message.presence {
-            for device in routing.targets.map(\.device) + routing.strangers { directory.setOnline(isOnline, device) }
+            directives += (routing.targets.map(\.device) + routing.strangers).map { .presence($0, isOnline: isOnline) }
             // Of the products with a will, only ESPHome does not declare its sleep, so that Covey must guess it.
             guard isOnline, !message.isRetained, message.topic.hasSuffix("/status") else { return }
             if births.count >= Limits.devices { births = [:] }
@@ -42,7 +41,8 @@ struct SenderNews {
             if isOnline, let birth: Timestamp = message.isRetained ? time.retainedSince : time.timestamp {
                 replay.noteBirth(of: base, at: birth.uptime)
             }
-            directory.report(devices(of: routes).map { .bridge($0, isOnline: isOnline, time.timestamp) })
+            directives.append(
+                .report(devices(of: routes, surroundings).map { .bridge($0, isOnline: isOnline, time.timestamp) }))
         }
     }
 
@@ -52,8 +52,8 @@ struct SenderNews {
     }
 
     /// Several entries may have the id `{device}`, so those of other products are among the result.
-    private func devices(of routes: [BrokerRoute]) -> [DeviceID] {
+    private func devices(of routes: [BrokerRoute], _ surroundings: BatchPlanner.Surroundings) -> [DeviceID] {
         let ids: Set<String> = Set(routes.map(\.topic.id))
-        return directory.all.filter { ids.contains($0.id.rawValue) || ids.contains($0.entry.pattern) }.map(\.id)
+        return surroundings.devices().filter { ids.contains($0.id.rawValue) || ids.contains($0.pattern) }.map(\.id)
     }
 }
