@@ -155,6 +155,13 @@ package struct BatchPlan: Sendable {
         }
     }
 
+    /// Most devices have one message in a batch.
+    mutating func reserveShares() {
+        let count: Int = min(claims.count, Limits.devices)
+        indexes.reserveCapacity(count)
+        shares.reserveCapacity(count)
+    }
+
     mutating func add(_ message: RoutedMessage, at place: Int, for device: DeviceID, on route: BrokerRoute) {
         let index: Int = indexes[device] ?? shares.count
         if index == shares.count {

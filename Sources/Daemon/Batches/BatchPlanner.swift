@@ -176,6 +176,7 @@ package struct BatchPlanner: Sendable {
     /// - Parameter series: It is needed only if the plan ``BatchPlan/hasOverlaps``.
     package mutating func assign(_ plan: inout BatchPlan, series: SeriesInUse?) {
         plan.rejectUnrouted()
+        plan.reserveShares()
         for claim in plan.claims { assign(claim, series: series, &plan) }
     }
 

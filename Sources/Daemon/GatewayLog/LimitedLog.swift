@@ -63,6 +63,8 @@ package final class LimitedLog: Sendable {
     /// Writes the lines about a batch of one device. Its rejections have been limited already.
     package func device(_ id: DeviceID, _ outcome: DeviceOutcome) {
         if let report = outcome.report { rejections(of: id, report) }
+        for notice in outcome.notices { line(.notice, source: "device \(id)", burst: 4, "device \(id): \(notice)") }
+        guard outcome.counts.received > outcome.readings.count else { return }
         let surplus = outcome.counts.dropped[.quota]
         if surplus > 0 {
             line(
@@ -75,7 +77,6 @@ package final class LimitedLog: Sendable {
                 .warning, source: "\(id) \(DropReason.lowPriority.rawValue)", count: shed,
                 "device \(id): the ring fills with readings not yet uploaded: \(shed) readings of low priority dropped")
         }
-        for notice in outcome.notices { line(.notice, source: "device \(id)", burst: 4, "device \(id): \(notice)") }
     }
 
     package func rejections(of id: DeviceID, _ report: RejectionReport) {

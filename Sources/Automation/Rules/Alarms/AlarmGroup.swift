@@ -19,6 +19,9 @@ struct AlarmGroup: Sendable {
     let followsTime: Bool
     /// `true` if it needs a condition or a limit from a bucket, which may be missing.
     private let mayLackInput: Bool
+    private var agenda: AlarmAgenda = AlarmAgenda()
+    /// `nil` if the rule has a window, which needs each reading.
+    private var calm: AlarmEvidence.CalmLimits?
 
     /// - Parameters:
     ///   - old: The group whose timers and windows go on; `nil` for a new rule.
@@ -32,6 +35,7 @@ struct AlarmGroup: Sendable {
         since = old?.since ?? step.now
         followsTime = rule.hasConditions || rule.aggregate.followsTime
         mayLackInput = rule.hasConditions || !rule.limitKeys.isEmpty
+        calm = AlarmEvidence.CalmLimits(rule)
         guard let old else { return }
         if rule.hasConditions { conditions = old.conditions }
         for var alarm in old.alarms where rule.matches(alarm.evidence.source.series) {
@@ -77,15 +81,20 @@ struct AlarmGroup: Sendable {
     mutating func add(_ alarm: Alarm) -> Int {
         assert(places[alarm.key.subject] == nil, "\(alarm.metric) is added twice")
         places[alarm.key.subject] = alarms.count
+        agenda.watch(alarms.count)
         alarms.append(alarm)
         return alarms.count - 1
     }
 
     /// Changes the alarm at a place. The closure also gets the rule.
-    mutating func update(_ place: Int, _ change: (inout Alarm, AlarmRule) -> Void) { change(&alarms[place], rule) }
+    mutating func update(_ place: Int, _ change: (inout Alarm, AlarmRule) -> Void) {
+        agenda.watch(place)
+        change(&alarms[place], rule)
+    }
 
     /// Changes each alarm. The closure also gets the rule.
     mutating func updateAll(_ change: (inout Alarm, AlarmRule) -> Void) {
+        agenda.watchAll()
         for place in alarms.indices { change(&alarms[place], rule) }
     }
 
@@ -93,10 +102,20 @@ struct AlarmGroup: Sendable {
     mutating func setLimits(of new: AlarmRule, _ values: CurrentValues, now: Duration) {
         guard new != rule else { return }
         let old: AlarmRule = exchange(&rule, with: new)
+        calm = AlarmEvidence.CalmLimits(new)
         updateAll { alarm, rule in alarm.evidence.adapt(to: rule, from: old, values, now: now) }
     }
 
     // MARK: Readings
+
+    /// Returns `true` if the reading has only moved the time of a calm alarm. Nearly all readings take this way.
+    mutating func observeCalm(_ reading: Observation, number: Double, subject: String, now: Duration) -> Bool {
+        guard let calm, let place: Int = places[subject],
+            alarms[place].evidence.observeCalm(reading, number: number, calm, now: now)
+        else { return false }
+        if let silence: Duration = calm.silence { agenda.add(deadline: reading.time + silence) }
+        return true
+    }
 
     /// Gives a reading that is not history to the alarm at a place, and evaluates that if it can be done at once.
     ///
@@ -106,6 +125,7 @@ struct AlarmGroup: Sendable {
         _ announcer: inout AlarmAnnouncer, _ step: inout Step
     ) {
         guard alarms[place].evidence.accepts(reading, after: change.previous, now: step.now) else { return }
+        agenda.watch(place)
         if reading.kind.isConfirmation {
             if reading.kind == .repeated { alarms[place].evidence.repeated(at: reading.time) }
             if isCurrent { alarms[place].confirm(reading, after: change.previous, by: rule, step) }
@@ -146,11 +166,18 @@ struct AlarmGroup: Sendable {
         -> Duration?
     {
         var earliest: Duration? = followsTime ? step.now : nil
-        for place in alarms.indices where step.rules.isSite || step.decides(alarms[place]) {
+        for place in agenda.takePlaces(among: alarms.indices, revision: step.facts.revision, now: step.now) {
             guard let due: Duration = Self.deadline(of: &alarms[place], by: rule, announcer, step) else { continue }
+            guard due <= step.now else {
+                agenda.add(deadline: due)
+                continue
+            }
+            agenda.watch(place)
+            guard step.rules.isSite || step.decides(alarms[place]) else { continue }
             earliest = earliest.orEarlier(due)
-            if due <= step.now { evaluate(place, at: step.now, values, &announcer, &step) }
+            evaluate(place, at: step.now, values, &announcer, &step)
         }
+        earliest = earliest.orEarlier(agenda.calmUntil)
         return alarms.isEmpty ? earliest.orEarlier(evaluateAbsence(&announcer, &step)) : earliest
     }
 

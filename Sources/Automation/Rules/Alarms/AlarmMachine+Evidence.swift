@@ -7,6 +7,21 @@ import Model
 extension AlarmMachine {
     // MARK: Readings
 
+    /// Gives a new number to the alarms for which it changes nothing, and returns the duties of the others.
+    mutating func observeCalm(
+        _ reading: Observation, number: Double, subject: String, for duties: [DutyID], now: Duration
+    )
+        -> [DutyID]
+    {
+        var others: [DutyID] = []
+        for index in groups.indices where duties.contains(groups[index].duty) {
+            if !groups[index].observeCalm(reading, number: number, subject: subject, now: now) {
+                others.append(groups[index].duty)
+            }
+        }
+        return others
+    }
+
     /// Gives a new reading, a confirmation or the end of a value to its alarms.
     ///
     /// - Parameter isCurrent: `false` for a confirmation of a value that is no longer the current one.

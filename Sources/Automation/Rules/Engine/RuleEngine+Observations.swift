@@ -40,14 +40,20 @@ extension RuleEngine {
         if !observation.kind.isConfirmation || values[entry.source]?.current?.number == nil {
             derivation.inputWillChange(at: observation.time, for: match.duties, values)
         }
-        let previous: Observation? = match.duties.isEmpty ? nil : values.lastValue(of: entry.source, named: match.name)
+        var duties: [DutyID] = match.duties
+        if observation.kind == .sent, observation.actual == nil, case .number(let number) = observation.value {
+            let subject: String =
+                observation.source.board == nil ? match.name : step.rules.subject(of: observation.source)
+            duties = alarms.observeCalm(observation, number: number, subject: subject, for: duties, now: step.now)
+        }
+        let previous: Observation? = duties.isEmpty ? nil : values.lastValue(of: entry.source, named: match.name)
         values.observe(entry, named: match.name)
         if match.concernsRelays { hasNewValues = true }
-        guard !match.duties.isEmpty else { return match }
+        guard !duties.isEmpty else { return match }
         let change = ValueChange(previous: previous, last: values.lastValue(of: entry.source, named: match.name))
         let isCurrent: Bool =
             !observation.kind.isConfirmation || values[entry.source]?.current?.time == observation.time
-        alarms.observe(observation, change, for: match.duties, isCurrent: isCurrent, values, &step)
+        alarms.observe(observation, change, for: duties, isCurrent: isCurrent, values, &step)
         return match
     }
 

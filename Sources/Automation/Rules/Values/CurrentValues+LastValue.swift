@@ -13,7 +13,7 @@ extension CurrentValues {
     /// - Parameter name: `DEVICE/METRIC`, if the caller has it.
     func lastValue(of source: SiteSeries, named name: String? = nil) -> Observation? {
         let source: SiteSeries = key(of: source)
-        let entry: Entry? = self[name ?? source.series.description].first { $0.source?.board == source.board }
+        let entry: Entry? = self[name ?? source.series.description].first { $0.board == source.board }
         let known: Observation? = entry?.lastValue
         guard !lateReadings.isEmpty, let late: Observation = lateReadings[source] else { return known }
         guard let known, known.origin != .ring || known.hasKnownAge else { return late }

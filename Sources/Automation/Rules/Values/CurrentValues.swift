@@ -7,6 +7,7 @@ import Model
 /// Invariant: a reading is replaced only by a later one, and a confirmation is later than the reading.
 struct CurrentValues: Sendable {
     struct Entry: Sendable {
+        fileprivate(set) var board: String?
         /// The newest reading whose time is known, or the end of the value.
         fileprivate(set) var dated: Observation?
         /// A later confirmation of that value. It is kept apart, as it overtakes readings that wait for their commit.
@@ -57,9 +58,6 @@ struct CurrentValues: Sendable {
             guard let current, let undated else { return current ?? undated }
             return undated.time > current.time ? undated : current
         }
-
-        /// That of ``newest``, without a copy of its value.
-        var source: SiteSeries? { confirmation?.source ?? dated?.source ?? undated?.source }
 
         /// `true` if it has nothing but a reading that the ring had at the start.
         var isOnlyRecalled: Bool { current == nil && undated?.origin == .ring }
@@ -136,14 +134,14 @@ struct CurrentValues: Sendable {
     subscript(name: String) -> [Entry] { entries[name] ?? [] }
 
     subscript(source: SiteSeries) -> Entry? {
-        self[source.series.description].first { $0.source?.board == source.board }
+        self[source.series.description].first { $0.board == source.board }
     }
 
     /// The series of a device.
     ///
     /// - Parameter board: `nil` for a device of the site.
     func entries(of device: DeviceID, on board: String?) -> [Entry] {
-        (names[device] ?? []).flatMap { self[$0] }.filter { $0.newest?.source.board == board }
+        (names[device] ?? []).flatMap { self[$0] }.filter { $0.board == board }
     }
 
     var isConsistent: Bool {
@@ -213,11 +211,13 @@ struct CurrentValues: Sendable {
 
     /// - Parameter name: `DEVICE/METRIC` of the observation.
     mutating func observe(_ observation: Observation, named name: String) {
-        if !entries.keys.contains(name) {
+        guard let index = entries.index(forKey: name) else {
             guard entries.count < Limits.series else { return }
             names[observation.series.device, default: []].append(name)
+            entries[name] = []
+            return observe(observation, named: name)
         }
-        if Self.update(&entries[name, default: []], with: observation) { doubtRevision += 1 }
+        if Self.update(&entries.values[index], with: observation) { doubtRevision += 1 }
         if !lateReadings.isEmpty, observation.isUsable, observation.origin != .ring,
             let late: Observation = lateReadings[observation.source], late.time <= observation.time + Self.tolerance
         {
@@ -323,7 +323,7 @@ struct CurrentValues: Sendable {
 
     private mutating func change(_ source: SiteSeries, _ body: (inout Entry) -> Void) {
         let name = source.series.description
-        guard let place = self[name].firstIndex(where: { $0.newest?.source.board == source.board }) else { return }
+        guard let place = self[name].firstIndex(where: { $0.board == source.board }) else { return }
         body(&entries[name, default: []][place])
         doubtRevision += 1
     }
@@ -335,6 +335,7 @@ struct CurrentValues: Sendable {
                 guard let old: SiteSeries = entry.newest?.source, old.board == nil else { return entry }
                 let source = SiteSeries(old.series, board: board(old.series.device))
                 var moved: Entry = entry
+                moved.board = source.board
                 for part in [\Entry.dated, \.confirmation, \.undated, \.lastUsable] {
                     moved[keyPath: part]?.source = source
                 }
@@ -358,9 +359,9 @@ struct CurrentValues: Sendable {
     /// Returns `true` if the value may be in doubt afterwards.
     private static func update(_ boards: inout [Entry], with observation: Observation) -> Bool {
         let board: String? = observation.source.board
-        let place: Int = boards.indices.first { boards[$0].source?.board == board } ?? boards.count
+        let place: Int = boards.indices.first { boards[$0].board == board } ?? boards.count
         guard place < boardLimit else { return false }
-        if place == boards.count { boards.append(Entry()) }
+        if place == boards.count { boards.append(Entry(board: board)) }
         boards[place].observe(observation)
         return observation.kind == .undated || !observation.isUsable
             || boards[place].lostAt(after: observation.time) != nil
@@ -369,7 +370,7 @@ struct CurrentValues: Sendable {
 
 extension CurrentValues.Entry {
     init(_ observation: Observation) {
-        self.init()
+        self.init(board: observation.source.board)
         observe(observation)
     }
 }

@@ -40,6 +40,23 @@ struct AlarmEvidence: Sendable {
         let time: Duration
     }
 
+    /// The part of a rule that shows whether a reading can change anything. A rule is too large to be copied for each.
+    struct CalmLimits: Sendable {
+        fileprivate let lowest: Double
+        fileprivate let highest: Double
+        fileprivate let maximumAge: Duration
+        let silence: Duration?
+
+        /// Returns `nil` for a rule with a window.
+        init?(_ rule: AlarmRule) {
+            guard rule.window == nil else { return nil }
+            lowest = rule.below ?? -.infinity
+            highest = rule.above ?? .infinity
+            maximumAge = min(rule.maximumAge, RuleTiming.liveReadingAge)
+            silence = rule.silence
+        }
+    }
+
     var source: SiteSeries
     /// The time of the last reading, or the beginning of the watch if there was none.
     var heardAt: Duration
@@ -132,6 +149,21 @@ struct AlarmEvidence: Sendable {
     func isRecalled(_ reading: Observation, now: Duration) -> Bool {
         guard now - reading.time > RuleTiming.liveReadingAge else { return false }
         return hasReading ? reading.time <= heardAt + CurrentValues.tolerance : reading.origin != .thisGateway
+    }
+
+    /// Gets a new reading if it is live and within the limits, as the last one was. Returns `false` for any other.
+    mutating func observeCalm(_ reading: Observation, number: Double, _ limits: CalmLimits, now: Duration) -> Bool {
+        guard number >= limits.lowest, number <= limits.highest, now - reading.time <= limits.maximumAge,
+            hasReading, stored == nil, comparesValue, !hasValueEnded, !wasBeyondLimit, hold.start == nil,
+            hold.gap == nil,
+            savedHold == nil, reading.time > heardAt, limits.silence.map({ now - heardAt < $0 }) ?? true,
+            reading.series == source.series
+        else { return false }
+        hear(reading)
+        wasLastReadingLive = true
+        withinLimitsAt = heardAt
+        catchesUpUntil = nil
+        return true
     }
 
     /// Gets a new reading.
