@@ -1,5 +1,5 @@
 package import APIDocuments
-package import GatewayCore
+import GatewayCore
 import Membership
 package import Model
 import Replication
@@ -39,12 +39,6 @@ package struct MonitoringSnapshot: Sendable {
         self.alarms = alarms
         self.heardSeries = heardSeries
         self.diagnosis = diagnosis
-    }
-}
-
-extension LatestTable {
-    package var activeAlarms: [StoredReading] {
-        all.filter { $0.reading.value == .flag(true) && $0.reading.series.device == .alarms }
     }
 }
 

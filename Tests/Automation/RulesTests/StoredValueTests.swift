@@ -40,6 +40,21 @@ import Testing
         #expect(rules.messages().map { $0["measured"] != nil } == [hasTime])
     }
 
+    @Test func `a later reading that a peer's copy brings replaces the stored value`() {
+        var rules = LoneRules(alarms: [Self.alarm()])
+        rules.record(5)
+        rules.run(100)
+        let later = rules.reading(9)
+        rules.cutPower(for: 10)
+        rules.ring.latest = [
+            RingSnapshot.Entry(SiteSeries(later.series), later.value, quality: .good, time: later.timestamp.wall)
+        ]
+        rules.step(.ring(rules.ring))
+        #expect(rules.machine.values.lastValue(of: SiteSeries(later.series))?.value == .number(9))
+        rules.run(20)
+        #expect(rules.log.count == 1 && rules.log.allSatisfy { $0.contains("is 9 °C") })
+    }
+
     @Test func `a hold that ends just before a power cut does not shorten the next one`() {
         var rules = LoneRules(alarms: [Self.alarm { $0.hold = .seconds(600) }])
         for (value, seconds) in [(9.0, 400), (5, 2), (9, 2)] {

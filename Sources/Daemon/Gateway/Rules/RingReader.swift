@@ -30,24 +30,15 @@ struct RingReader: Sendable {
     /// - Parameter isCommon: Without a site, says whether peers have the same series.
     func snapshot(isCommon: @Sendable (Series) -> Bool) async -> RingSnapshot {
         let isSite = context.configuration.site != nil
-        var snapshot = RingSnapshot()
-        let ofThisBoot = await context.core.read { [boot = context.clock.timestamp.boot] in
-            Set($0.latest.all.lazy.map(\.reading).filter { $0.timestamp.boot == boot }.map(\.series))
+        let names: SiteNames = context.names
+        let core: GatewayCore = await context.core.read { $0 }
+        let owners: LogOwners = context.owners(of: core, node: context.node)
+        return RingSnapshot(of: core, owners: owners, boot: context.clock.timestamp.boot) { series, gateway in
+            let isOwn: Bool = gateway == names.gateway
+            guard isSite else { return isOwn || isCommon(series) ? .common : .ofItsBoard }
+            if names.isOfSite(series.device, storedBy: gateway) { return .common }
+            return !isOwn && names.isCommon(series.device, storedBy: gateway) ? .mayBeOfSite : .ofItsBoard
         }
-        snapshot.latest = await context.latestOfAll().map { item, gateway, hasEnded in
-            let (device, isOwn) = (item.series.device, gateway == context.names.gateway)
-            let namesNoBoard =
-                isSite ? context.names.isOfSite(device, storedBy: gateway) : isOwn || isCommon(item.series)
-            var entry = RingSnapshot.Entry(
-                SiteSeries(item.series, board: namesNoBoard ? nil : gateway), item.value, quality: item.quality,
-                time: item.time)
-            entry.isOfThisBoot = isOwn && ofThisBoot.contains(item.series)
-            entry.hasEnded = hasEnded
-            entry.mayBeOfSite = isSite && !isOwn && context.names.isCommon(device, storedBy: gateway)
-            return entry
-        }
-        snapshot.ownAlarms = Set(await context.core.read { $0.latest.activeAlarms }.map(\.reading.series.metric))
-        return snapshot
     }
 
     /// Returns when these devices were last known to work. GPIO lines and devices whose will says `online` always do.

@@ -298,20 +298,17 @@ extension World {
     }
 
     func snapshot(of gateway: SimulatedGateway) -> RingSnapshot {
-        var snapshot = RingSnapshot()
-        guard let core = gateway.core, plant?.bug != .storedValuesLost else { return snapshot }
-        let hasSite = plant?.scenario.hasSite == true
-        let copies = core.copiedLatest.all.filter {
-            hasSite || gateway.process?.rules?.isCommon($0.reading.series) == true
+        guard let core = gateway.core, plant?.bug != .storedValuesLost else { return RingSnapshot() }
+        let name: String = "g\(gateway.index)"
+        let hasSite: Bool = plant?.scenario.hasSite == true
+        let owners: LogOwners = core.owners(node: NodeID(high: 0, low: 0), name: name)
+        return RingSnapshot(of: core, owners: owners, boot: gateway.clock.boot) { series, owner in
+            let isCommon: Bool =
+                hasSite
+                ? Self.board(of: series.device) == nil
+                : owner == name || gateway.process?.rules?.isCommon(series) == true
+            return isCommon ? .common : .ofItsBoard
         }
-        snapshot.latest = (core.latest.all + copies).map(\.reading).map { reading in
-            RingSnapshot.Entry(
-                SiteSeries(reading.series, board: hasSite ? Self.board(of: reading.series.device) : nil), reading.value,
-                quality: reading.quality, time: core.ring.clock.time(of: reading.timestamp).time)
-        }
-        let active = core.latest.all.map(\.reading).filter { $0.series.device == .alarms && $0.value == .flag(true) }
-        snapshot.ownAlarms = Set(active.map(\.series.metric))
-        return snapshot
     }
 
     // MARK: Directives
