@@ -11,7 +11,8 @@ extension PlantScenario {
     /// With those that need what only the simulator has.
     package static let all =
         scripted + examples + withOwner + singleEvents + regressions + unrelatedEvents + [
-            deadUplink, unsentAlarm, lostState, shortDrain, unheardGap, twoCauses, powerDip, waitingSilence,
+            deadUplink, unsentAlarm, lostState, shortDrain, unheardGap, twoCauses, deafNotifier, powerDip,
+            waitingSilence,
             abandonedNursery,
         ]
 
@@ -301,6 +302,21 @@ extension PlantScenario {
             scenario.wait(10)
         }
         scenario.wait(20)
+        return scenario
+    }
+
+    /// The board that notifies is deaf for a moment, just when the fault of a sleeping sensor is due. The message must
+    /// not name the devices that only this board has lost.
+    package static var deafNotifier: PlantScenario {
+        var scenario = PlantScenario("deaf-notifier", boards: 3)
+        scenario.hasSite = false
+        scenario.yard = .withoutSleeps
+        scenario.limitsMessages = false
+        scenario.wait(51)
+        scenario.add(.set(.named("bed-4"), -3))
+        scenario.wait(36)
+        scenario.during(.board(2, .deaf)) { $0.wait(16) }
+        scenario.wait(30)
         return scenario
     }
 

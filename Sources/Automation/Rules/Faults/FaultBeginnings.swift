@@ -24,7 +24,7 @@ struct FaultBeginnings {
         for candidate in candidates {
             if let incident: IncidentID = Self.incident(covering: candidate.symptom, among: notified, step.rules) {
                 addWithoutMessage(candidate.symptom, to: incident, &step)
-            } else if candidate.wait <= delay {
+            } else if candidate.wait <= (mayBeOwnOutage(candidate.symptom.fault, step) ? .zero : delay) {
                 news.append(candidate)
             }
         }
@@ -36,6 +36,12 @@ struct FaultBeginnings {
         FaultMessage.sendBeginning(
             of: begun + partners, lasted: incidents.map(\.cause.lasted).max(),
             mayBeIsolated: step.isolation.isCutOff || step.isolation.mayBeIsolated, to: notifier.duty, &step)
+    }
+
+    /// Returns `true` if the fault may end with this board's own outage, so that it must not join an earlier one's
+    /// message before it is due.
+    private func mayBeOwnOutage(_ fault: Fault, _ step: Step) -> Bool {
+        step.isolation.isUnconfirmed && fault.mayComeFromIsolation
     }
 
     // MARK: Faults that the notifier should get
