@@ -7,6 +7,7 @@ extension AlarmEvidence {
     /// `true` if the ring's value is on the wrong side of the limit. It has ended, has arrived too late for an alarm,
     /// or was followed by one within its `deadband`.
     func isRingOutdated(for rule: AlarmRule, _ values: CurrentValues) -> Bool {
+        if isLive, hold.start == nil, !isValueUnstored { return false }
         guard rule.window == nil, rule.hasThreshold, hasReading || stored != nil,
             let ringValue: Double = (values.lastValue(of: source)?.value).flatMap(rule.number)
         else { return false }

@@ -62,6 +62,8 @@ struct AlarmEvidence: Sendable {
     var heardAt: Duration
     var hasReading = false
     private var wasLastReadingLive: Bool = false
+    /// `true` if the compared value is one within the `deadband`, which the ring does not have.
+    private(set) var isValueUnstored: Bool = false
     /// The time of the last value within the `deadband`. That is not a reading, but it ends a silence.
     private var repeatedAt: Duration?
     /// The part of the present silence in which this gateway could not listen.
@@ -207,6 +209,7 @@ struct AlarmEvidence: Sendable {
         let previous: Compared? = compared(previous, by: rule)
         let isKnown: Bool = isLive && number == previous?.number
         if !hasReading { source = current.source }
+        isValueUnstored = current.actual != nil
         hasReading = true
         becomeLive(at: time)
         if rule.window == nil, !isKnown {
@@ -333,6 +336,7 @@ struct AlarmEvidence: Sendable {
         if hasReading { interval = reading.time - heardAt }
         heardAt = hasReading ? max(heardAt, reading.time) : reading.time
         hasReading = true
+        isValueUnstored = reading.actual != nil
         deafTime = .zero
         source = reading.source
     }
