@@ -66,6 +66,11 @@ extension UploadCoordinator {
         slots[UploadKey(sink: sink, log: log)].map { assignments[$0].refused } ?? OffsetRanges()
     }
 
+    /// `true` if this gateway uploads only the readings of the log that gateways of higher rank have evicted.
+    package func isLimited(_ sink: SinkID, _ log: LogName) -> Bool {
+        slots[UploadKey(sink: sink, log: log)].map { assignments[$0].limit != nil } ?? false
+    }
+
     /// `true` while the claims of this gateway say that it uploads the log to the sink.
     package func isWorking(_ sink: SinkID, _ log: LogName) -> Bool {
         slots[UploadKey(sink: sink, log: log)].map { assignments[$0].isWorking } ?? false

@@ -120,21 +120,28 @@ extension World {
         ClusterSpace.holdings, ClusterSpace.uploads, ClusterSpace.sinks, ClusterSpace.anchors, ClusterSpace.health,
     ]
 
-    /// A log that several gateways upload to one sink; `nil` if there is none.
+    /// A log that several gateways upload to one sink; `nil` if there is none. One of them may upload the readings that
+    /// the other has evicted, as the sink would never get those otherwise.
     private var contestedUpload: String? {
         for sink in sinks.indices {
             for book in reference.logs {
-                let working = gateways.filter { gateway in
-                    guard let cluster = gateway.process?.core.cluster, cluster.setup.sinks.indices.contains(sink) else {
-                        return false
-                    }
-                    let names = cluster.replicator.knownLogs.filter { $0.log == book.log }
-                    return names.contains { cluster.coordinator.isWorking(cluster.setup.sinks[sink], $0) }
+                for isLimited in [false, true] {
+                    let working = gateways.filter { uploads(book.log, to: sink, isLimited: isLimited, $0) }
+                    if working.count > 1 { return "\(book.log) to sink \(sink) by \(working.map(\.index))" }
                 }
-                if working.count > 1 { return "\(book.log) to sink \(sink) by \(working.map(\.index))" }
             }
         }
         return nil
+    }
+
+    private func uploads(_ log: LogID, to sink: Int, isLimited: Bool, _ gateway: SimulatedGateway) -> Bool {
+        guard let cluster = gateway.process?.core.cluster, cluster.setup.sinks.indices.contains(sink) else {
+            return false
+        }
+        let id = cluster.setup.sinks[sink]
+        return cluster.replicator.knownLogs.contains {
+            $0.log == log && cluster.coordinator.isWorking(id, $0) && cluster.coordinator.isLimited(id, $0) == isLimited
+        }
     }
 
     private func checkUploaders() {
