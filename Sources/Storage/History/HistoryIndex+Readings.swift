@@ -11,11 +11,16 @@ extension HistoryIndex {
         return scan.run(where: selection.matches)
     }
 
+    /// Readings of the index need more memory than those of the ring, so its pages end earlier.
+    private static let pageLimit: Int = QueryPlan.largePage / 4
+
     /// Reads the index, which costs about as much as the plan's limit. The returned scan reads the rest in the ring.
     package func scan(_ plan: QueryPlan, on disk: any Disk, _ selection: SeriesSelection) -> QueryScan {
         var failed: Set<String> = []
+        var limited: QueryPlan = plan
+        limited.limit = min(plan.limit, Self.pageLimit)
         while true {
-            var search = ReadingSearch(plan, selection, files: files(for: plan, except: failed), folder: folder)
+            var search = ReadingSearch(limited, selection, files: files(for: plan, except: failed), folder: folder)
             do {
                 try search.run()
             } catch {
@@ -23,7 +28,7 @@ extension HistoryIndex {
                 failed.insert(error.name)
                 continue
             }
-            var rest = plan
+            var rest: QueryPlan = search.covered.isEmpty ? plan : limited
             rest.exclude(search.covered)
             return QueryScan(rest, on: disk, found: search.readings)
         }

@@ -93,13 +93,13 @@ package struct StoppedRing {
                 printMessage("only the newest \(QueryResult.newestReadings) readings are returned")
             }
             let result = perform(request, after: nil, newestFirst: true, limit: min(limit, QueryResult.newestReadings))
-            for reading in result.readings.reversed() { try line(json(reading)) }
+            for reading in result.page.reversed() { try line(json(reading)) }
             return report(result)
         }
         var position: QueryPlace?
         repeat {
             let result = perform(request, after: position, newestFirst: false, limit: QueryPlan.largePage)
-            for reading in result.readings { try line(json(reading)) }
+            for reading in result.page { try line(json(reading)) }
             report(result)
             position = result.end
         } while position != nil

@@ -18,12 +18,20 @@ package struct QueryCSV: Sendable {
         }
     }
 
+    /// The fields that name a series.
+    package struct Names: Sendable {
+        fileprivate let name: Fields
+        fileprivate let unit: Fields
+
+        package var fitOneLine: Bool { name.fitOneLine && unit.fitOneLine }
+    }
+
     /// A request with this field gets such rows in place of JSON lines, as far as each fits one line. No row begins
     /// with a brace.
     package static let requestField: (name: String, value: String) = ("covey-rows", "csv")
     package static let readingHeader: String = "time,t,device,metric,value,unit,quality,gateway,node,log,offset"
 
-    private var names: [Series: (name: Fields, unit: Fields)] = [:]
+    private var known: [Series: Names] = [:]
     /// That of the last row, and its text.
     private var second: Int64?
     private var time: [UInt8] = []
@@ -40,20 +48,22 @@ package struct QueryCSV: Sendable {
         return fields.dropFirst().first.flatMap { Int64(String(decoding: $0, as: UTF8.self)) }.map(UnixTime.init)
     }
 
-    package mutating func fitsOneLine(_ series: Series) -> Bool {
-        let (name, unit) = fields(of: series)
-        return name.fitOneLine && unit.fitOneLine
+    package mutating func names(of series: Series) -> Names {
+        if let names: Names = known[series] { return names }
+        if known.count >= 2 * Limits.series { known = [:] }
+        let names = Names(name: Fields([series.device.rawValue, series.metric]), unit: Fields([series.unit ?? ""]))
+        known[series] = names
+        return names
     }
 
     /// - Parameter source: The quality, the gateway, the node and the log.
     package mutating func write(
-        _ value: Value, of series: Series, at time: UnixTime, source: Fields, offset: UInt64?, to row: inout JSONWriter
+        _ value: Value, of names: Names, at time: UnixTime, source: Fields, offset: UInt64?, to row: inout JSONWriter
     ) {
-        let (name, unit) = fields(of: series)
         write(time, to: &row)
-        row.raw(name.bytes)
+        row.raw(names.name.bytes)
         Self.write(value, to: &row)
-        row.raw(unit.bytes)
+        row.raw(names.unit.bytes)
         row.raw(source.bytes)
         if let offset { row.integer(offset) } else { row.raw([]) }
     }
@@ -73,14 +83,6 @@ package struct QueryCSV: Sendable {
         case let value?: row.value(value)
         case nil: row.raw([])
         }
-    }
-
-    private mutating func fields(of series: Series) -> (name: Fields, unit: Fields) {
-        if let known = names[series] { return known }
-        if names.count >= 2 * Limits.series { names = [:] }
-        let fields = (Fields([series.device.rawValue, series.metric]), Fields([series.unit ?? ""]))
-        names[series] = fields
-        return fields
     }
 
     /// Within a second, only the three digits before the final `Z` change.

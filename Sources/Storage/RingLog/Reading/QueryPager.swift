@@ -28,10 +28,11 @@ package struct QueryPager: Sendable {
     /// Accepts the result of a plan that was made with ``from``, ``limit`` and oldest first. Returns the readings that
     /// no earlier page had.
     package mutating func accept(_ result: QueryResult) -> [TimedReading] {
-        let fresh = result.readings.filter { !returned.contains(Self.place($0)) }
+        let readings: [TimedReading] = result.readings
+        let fresh = readings.filter { !returned.contains(Self.place($0)) }
         isDone = !result.isTruncated || fresh.isEmpty
-        if let end = result.readings.last?.time {
-            let last = Set(result.readings.reversed().prefix { $0.time == end }.map(Self.place))
+        if let end = readings.last?.time {
+            let last = Set(readings.reversed().prefix { $0.time == end }.map(Self.place))
             returned = end == from ? returned.union(last) : last
             from = end
         }

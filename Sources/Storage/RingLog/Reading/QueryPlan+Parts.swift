@@ -56,7 +56,7 @@ extension QueryPlan {
         on disk: any Disk, where matches: (Series) -> Bool, _ body: (LogID, Offset, Reading) -> Void
     ) -> (defects: QueryResult, overwritten: [LogID: OffsetRanges]) {
         var reader = SegmentReader(disk: disk, store: store, geometry: geometry, tables: tables)
-        var defects = QueryResult(readings: [], isTruncated: false, damage: [], overwritten: false, failure: nil)
+        var defects = QueryResult(isTruncated: false, damage: [], overwritten: false, failure: nil)
         var overwritten: [LogID: OffsetRanges] = [:]
         for part in candidates {
             do {

@@ -23,14 +23,14 @@ package struct QueryPlan: Sendable {
     let from: UnixTime?
     let to: UnixTime?
     package let newestFirst: Bool
-    package let limit: Int
+    package var limit: Int
     var after: QueryPlace?
     /// From this time on, in the direction of the query, the plan lacks some blocks.
     var completeUntil: UnixTime?
 
     /// The limit for the pages of a long answer. Each page decodes all blocks that overlap it in time, such as the
     /// daily batches of all loggers, so pages are as large as the memory allows.
-    package static let largePage: Int = 65_536
+    package static let largePage: Int = 262_144
 
     /// Maximum number of blocks that the plan reads.
     package var blocks: Int { candidates.count }
@@ -66,7 +66,7 @@ package struct TimedReading: Hashable, Sendable {
 /// Result of a ``QueryPlan``.
 package struct QueryResult: Sendable {
     /// In the requested order.
-    package internal(set) var readings: [TimedReading]
+    package internal(set) var page: PackedReadings = PackedReadings()
     /// There are more readings than these.
     package internal(set) var isTruncated: Bool
     /// Position behind which the next query continues; `nil` if the result is complete.
@@ -77,6 +77,9 @@ package struct QueryResult: Sendable {
     package internal(set) var overwritten: Bool
     /// The disk did not return some blocks.
     package internal(set) var failure: DiskError?
+
+    /// Unpacks the whole page with each call.
+    package var readings: [TimedReading] { Array(page) }
 
     mutating func addDamage(_ candidate: QueryPlan.Candidate, _ reason: String) {
         damage.append(DamagedRange(candidate.log, candidate.first, candidate.end, at: candidate.place, reason))

@@ -4,7 +4,7 @@ package import Model
 
 /// Performs a ``QueryPlan`` in steps of bounded work: it reads, decodes and filters.
 ///
-/// It holds half as many readings again as the plan's limit, and one block. Sorting copies up to the limit.
+/// It holds a quarter more readings than the plan's limit, and one block. Sorting copies half of them.
 package struct QueryScan {
     /// A step ends with the block that brings it to so many readings, or after so many blocks, as each is a read.
     private static let stepReadings: UInt64 = 65_536
@@ -22,8 +22,10 @@ package struct QueryScan {
         self.plan = plan
         reader = SegmentReader(disk: disk, store: plan.store, geometry: plan.geometry, tables: plan.tables)
         rest = plan.candidates[...]
-        result = QueryResult(readings: [], isTruncated: false, damage: [], overwritten: false, failure: nil)
-        if plan.limit > 0 { result.readings = found }
+        result = QueryResult(isTruncated: false, damage: [], overwritten: false, failure: nil)
+        for reading in found where plan.limit > 0 {
+            result.page.append(reading.stored.reading, at: reading.place, isTrusted: reading.isTrusted)
+        }
     }
 
     /// Blocks the thread. Returns `nil` until the scan is complete.
@@ -50,7 +52,7 @@ package struct QueryScan {
     /// Returns `nil` if no further block can change the result.
     private mutating func nextCandidate() -> QueryPlan.Candidate? {
         guard let candidate = rest.popFirst() else { return nil }
-        if cutoff == nil, result.readings.count >= plan.limit { trim() }
+        if cutoff == nil, result.page.count >= plan.limit { trim() }
         guard candidate.isTrusted, isBeyond(candidate) else { return candidate }
         result.isTruncated = true
         return nil
@@ -67,6 +69,7 @@ package struct QueryScan {
 
     private mutating func read(_ candidate: QueryPlan.Candidate, where matches: (Series) -> Bool) {
         let (plan, cutoff, times) = (plan, cutoff, remainingTimes)
+        let count: Int = result.page.count
         do {
             try reader.select(
                 of: candidate.log, candidate.first, candidate.end, at: candidate.place, where: matches,
@@ -78,11 +81,11 @@ package struct QueryScan {
                 if let cutoff, cutoff.precedes(before: place, newestFirst: plan.newestFirst) {
                     return result.isTruncated = true
                 }
-                let stored = StoredReading(log: candidate.log, offset: Offset(offset), reading: reading)
-                result.readings.append(TimedReading(stored: stored, time: time.time, isTrusted: time.isTrusted))
+                result.page.append(reading, at: place, isTrusted: time.isTrusted)
             }
-            if result.readings.count - plan.limit > plan.limit / 2 { trim() }
+            if result.page.count - plan.limit > plan.limit / 4 { trim() }
         } catch {
+            result.page.keepFirst(count)
             switch error {
             case .damaged(let reason): result.addDamage(candidate, reason)
             case .overwritten: result.overwritten = true
@@ -93,13 +96,14 @@ package struct QueryScan {
 
     private mutating func finish() -> QueryResult {
         trim()
-        result.end = result.isTruncated ? result.readings.last?.place : nil
+        result.end = result.isTruncated ? result.page.last?.place : nil
         if let completeUntil = plan.completeUntil {
             let newestFirst = plan.newestFirst
             let place = QueryPlace(before: completeUntil, newestFirst: newestFirst)
-            let whole = result.readings.count
-            result.readings.removeAll { !$0.place.precedes(before: place, newestFirst: newestFirst) }
-            if result.end == nil || result.readings.count < whole { result.end = place }
+            let whole = result.page.count
+            let complete: Int = result.page.prefix { $0.place.precedes(before: place, newestFirst: newestFirst) }.count
+            result.page.keepFirst(complete)
+            if result.end == nil || complete < whole { result.end = place }
             result.isTruncated = true
         }
         return result
@@ -111,13 +115,11 @@ package struct QueryScan {
         return plan.newestFirst ? candidate.latest < cutoff.time : candidate.earliest > cutoff.time
     }
 
-    /// It sorts plain keys, as readings are large and have references.
     private mutating func trim() {
-        let (readings, newestFirst) = (result.readings, plan.newestFirst)
-        var keys: [(place: QueryPlace, index: Int)] = readings.indices.map { (readings[$0].place, $0) }
-        keys.sort { $0.place.precedes(before: $1.place, newestFirst: newestFirst) }
-        result.readings = keys.prefix(plan.limit).map { readings[$0.index] }
-        if keys.count > plan.limit { result.isTruncated = true }
-        if keys.count >= plan.limit { cutoff = result.readings.last?.place }
+        let count: Int = result.page.count
+        result.page.sort(newestFirst: plan.newestFirst)
+        result.page.keepFirst(plan.limit)
+        if count > plan.limit { result.isTruncated = true }
+        if count >= plan.limit { cutoff = result.page.last?.place }
     }
 }

@@ -80,13 +80,19 @@ actor QueryPages {
         let (clock, owners) = await history.context.clockAndOwners
         var lines = JSONWriter(reserving: 256 * page.readings.count)
         let site = history.context.names.name
+        var last: (source: Source, members: [UInt8], fields: QueryCSV.Fields)?
         for entry in page.readings {
             let item = NativeBatch.Item(entry.reading.stored, clock: entry.clock?.table ?? clock)
-            let (members, fields) = texts(of: entry, quality: item.quality, owners: owners)
-            if item.value.asNumber != nil, fields.fitOneLine, csv?.fitsOneLine(item.series) == true {
+            let source = Source(log: entry.reading.stored.log, quality: item.quality)
+            if last?.source != source {
+                let (members, fields) = texts(of: source, storedBy: owners[entry])
+                last = (source, members, fields)
+            }
+            guard let (_, members, fields) = last else { continue }
+            if item.value.asNumber != nil, fields.fitOneLine, let names = csv?.names(of: item.series), names.fitOneLine
+            {
                 csv?.write(
-                    item.value, of: item.series, at: item.time, source: fields, offset: item.offset.rawValue, to: &lines
-                )
+                    item.value, of: names, at: item.time, source: fields, offset: item.offset.rawValue, to: &lines)
             } else {
                 lines.object { json in
                     item.write(to: &json)
@@ -101,15 +107,15 @@ actor QueryPages {
         return chunk(lines.bytes, notes: page.notes)
     }
 
-    private func texts(of entry: QueryReading, quality: Quality, owners: LogOwners)
-        -> (members: [UInt8], fields: QueryCSV.Fields)
-    {
-        let source = Source(log: entry.reading.stored.log, quality: quality)
+    private func texts(of source: Source, storedBy owner: LogOwners.Owner) -> (
+        members: [UInt8], fields: QueryCSV.Fields
+    ) {
         if let known = sources[source] { return known }
-        let owner: LogOwners.Owner = owners[entry]
         var members = JSONWriter()
         owner.writeMembers(of: source.log, to: &members)
-        let fields = QueryCSV.Fields([quality.jsonName, owner.name, owner.node.description, source.log.description])
+        let fields = QueryCSV.Fields([
+            source.quality.jsonName, owner.name, owner.node.description, source.log.description,
+        ])
         sources[source] = (members.bytes, fields)
         return (members.bytes, fields)
     }

@@ -46,7 +46,7 @@ actor QueryReadings {
         /// The end of the readings that the query has got.
         var position: QueryPlace?
         /// The rest of the last scan, and its ``QueryResult/end``. They can be dropped, and read again.
-        var ahead: (readings: ArraySlice<TimedReading>, end: QueryPlace?)?
+        var ahead: (readings: Slice<PackedReadings>, end: QueryPlace?)?
         /// `true` while the query waits for the next page.
         var isWanted: Bool = false
         var scan: QueryScan?
@@ -60,8 +60,8 @@ actor QueryReadings {
     /// query with a limit holds all its readings anyway.
     private static let ownPageReadings: Int = 4096
     private static let ownPageReadingsWithLimit: Int = 32_768
-    /// A scan holds one and a half pages, their keys, and the sorted page.
-    private static let largePageBytes: Int = 3 * QueryPlan.largePage * MemoryLayout<TimedReading>.stride
+    /// See ``QueryScan``.
+    private static let largePageBytes: Int = 2 * QueryPlan.largePage * PackedReadings.bytesPerReading
     private static let attemptLimit: Int = 8
 
     nonisolated var unownedExecutor: UnownedSerialExecutor { history.threads.queries.asUnownedSerialExecutor() }
@@ -251,7 +251,7 @@ actor QueryReadings {
         }
         own.attempts = 0
         notes += result.notes
-        own.ahead = (result.readings[...], result.end)
+        own.ahead = (result.page[...], result.end)
         return nextOwnPage()
     }
 

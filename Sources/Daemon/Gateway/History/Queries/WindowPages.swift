@@ -20,6 +20,7 @@ actor WindowPages {
 
     /// What the lines of a series have in common while the same gateway stores it.
     private struct Names {
+        let identity: SeriesIdentity
         let storer: NodeID
         /// Empty if the lines name nothing.
         let members: [UInt8]
@@ -38,7 +39,10 @@ actor WindowPages {
     private var remarkCount = 0
     /// `true` until a meter was named whose consumption the answer lacks.
     private var mayNameMeter: Bool
-    private var names: [SeriesIdentity: Names] = [:]
+    /// In the order of their first rows, which each further window repeats.
+    private var names: [Names] = []
+    private var places: [SeriesIdentity: Int] = [:]
+    private var lastPlace: Int = -1
     /// `nil` if the client wants only JSON.
     private var csv: QueryCSV?
 
@@ -92,7 +96,9 @@ actor WindowPages {
     private func write(_ row: WindowRow, owners: LogOwners, to lines: inout JSONWriter, notes: inout [String]) {
         let isChart: Bool = if case .chart = form { true } else { false }
         if isChart, choice == .standard, !row.hasNumbers, !row.hasUse { return }
-        let names: Names = names(of: row, owners: owners)
+        let known: Int = self.names.count
+        lastPlace = place(of: row, owners: owners)
+        let names: Names = names[lastPlace]
         if let fields = names.fields, fields.fitOneLine, !row.isText, case .listed(let aggregates) = choice {
             csv?.begin(row.window, names: fields, in: &lines)
             for aggregate in aggregates { QueryCSV.write(row.value(aggregate), to: &lines) }
@@ -105,11 +111,22 @@ actor WindowPages {
             }
         }
         lines.endLine()
-        notes += self.notes(on: row)
+        if lastPlace == known || row.isApproximate || !row.doubts.isEmpty { notes += self.notes(on: row) }
     }
 
-    private func names(of row: WindowRow, owners: LogOwners) -> Names {
-        if let known: Names = names[row.identity], known.storer == row.storer { return known }
+    private func place(of row: WindowRow, owners: LogOwners) -> Int {
+        let next: Int = lastPlace + 1
+        let isNext: Bool = next < names.count && names[next].identity == row.identity
+        guard let place: Int = isNext ? next : places[row.identity] else {
+            places[row.identity] = names.count
+            names.append(makeNames(of: row, owners: owners))
+            return names.count - 1
+        }
+        if names[place].storer != row.storer { names[place] = makeNames(of: row, owners: owners) }
+        return place
+    }
+
+    private func makeNames(of row: WindowRow, owners: LogOwners) -> Names {
         let series: Series = row.identity.series
         let owner: LogOwners.Owner = owners[row.storer]
         let gateway: String = row.identity.board == nil ? history.context.names.name ?? owner.name : owner.name
@@ -125,9 +142,7 @@ actor WindowPages {
         var members = JSONWriter()
         for case (let name, let text?) in all[shown] { members.member(name, text) }
         let fields: QueryCSV.Fields? = csv == nil ? nil : QueryCSV.Fields(all.map { $0.text ?? "" })
-        let new = Names(storer: row.storer, members: members.bytes, fields: fields)
-        names[row.identity] = new
-        return new
+        return Names(identity: row.identity, storer: row.storer, members: members.bytes, fields: fields)
     }
 
     private func notes(on row: WindowRow) -> [String] {
