@@ -482,7 +482,7 @@ bench-messages bench-growth bench-footprint bench-counts bench-stamps bench-modb
     $(if $(PROGRAM),,release)
 
 bench-growth:
-	$(call apt_install,python3-venv mosquitto)
+	$(call apt_install,python3-venv mosquitto mosquitto-clients)
 	Tests/Lab/install-python.sh "$(CACHE)/growth" Benchmarks/Growth/requirements.txt
 	"$(CACHE)/growth/bin/python" -B Benchmarks/Growth/growth.py $(MEASURED) $(OPTIONS)
 

@@ -1,14 +1,16 @@
-"""A gateway whose loggers have each sent most of a day in one batch, so that all blocks of its ring overlap in time."""
+"""A gateway with most of a day of history, and the broker and the receiver to which it can send."""
 
 import concurrent.futures
 import ctypes
 import datetime
 import http.client
+import http.server
 import pathlib
 import random
 import resource
 import signal
 import subprocess
+import threading
 import time
 from collections.abc import Callable
 from typing import NamedTuple
@@ -18,7 +20,6 @@ from launcher import Daemon, free_port, spawn, until
 
 HOUR = 3_600_000
 HOURS = 20
-INTERVAL = HOUR // 4
 METRICS = [f"v{number}" for number in range(5)]
 
 
@@ -27,10 +28,37 @@ class Cost(NamedTuple):
     peak_mib: float
 
 
+class Shape(NamedTuple):
+    devices: int
+    readings_per_hour: int
+    # Each logger sends so many hours at once. With all of them, all blocks of the ring overlap in time.
+    hours_per_batch: int
+
+
+class Receiver(http.server.ThreadingHTTPServer):
+    """Counts the readings of HTTP uploads."""
+
+    class Handler(http.server.BaseHTTPRequestHandler):
+        server: "Receiver"
+
+        def do_POST(self) -> None:
+            self.server.counts.append(self.rfile.read(int(self.headers["Content-Length"])).count(b'"metric":"m.v'))
+            self.send_response_only(204)
+            self.end_headers()
+
+    def __init__(self) -> None:
+        super().__init__(("127.0.0.1", 0), self.Handler)
+        self.counts: list[int] = []
+        threading.Thread(target=self.serve_forever, daemon=True).start()
+
+
 class LoggerSite:
-    def __init__(self, program: str, devices: int, folder: pathlib.Path) -> None:
+    def __init__(self, program: str, shape: Shape, folder: pathlib.Path) -> None:
         self.program = program
-        self.devices = devices
+        self.folder = folder
+        self.devices = shape.devices
+        self.readings_per_hour = shape.readings_per_hour
+        self.receiver = Receiver()
         self.end = int(time.time() * 1000) // HOUR * HOUR
         self.start = self.end - HOURS * HOUR
         self.port, self.broker_port = free_port(), free_port()
@@ -45,18 +73,21 @@ class LoggerSite:
             """)
         self.settings = self.gateway.configuration.read_text()
         self.gateway.start(program, port=self.port)
+        length = shape.hours_per_batch * HOUR
+        parts = [(device, range(start, start + length)) for start in range(self.start, self.end, length) for device in range(self.devices)]
         with concurrent.futures.ThreadPoolExecutor(4) as pool:
-            batches = list(pool.map(self.send_batch, range(devices)))
+            batches = list(pool.map(lambda part: self.send_batch(*part), parts))
         self.sqlite = yardsticks.make_sqlite(folder / "peer.db", (row for batch in batches for row in batch))
         until("all readings are summarized", lambda: not self.gateway.get("/v1/ring")["statistics"]["backlog"])
         self.restart()
 
-    def send_batch(self, device: int) -> list[yardsticks.Row]:
+    def send_batch(self, device: int, times: range) -> list[yardsticks.Row]:
         """Random walks of temperatures, at the logger's own times."""
-        dice, tenths = random.Random(device), [200] * len(METRICS)
+        dice, tenths = random.Random(device + times.start), [200] * len(METRICS)
+        interval = HOUR // self.readings_per_hour
         lines: list[str] = []
         rows: list[yardsticks.Row] = []
-        for moment in range(self.start + dice.randrange(INTERVAL), self.end, INTERVAL):
+        for moment in range(times.start + random.Random(device).randrange(interval), times.stop, interval):
             tenths = [value + dice.randint(-3, 3) for value in tenths]
             values = {metric: value / 10 for metric, value in zip(METRICS, tenths, strict=True)}
             lines.append("m " + ",".join(f"{metric}={value}" for metric, value in values.items()) + f" {moment}000000\n")
@@ -89,6 +120,19 @@ class LoggerSite:
         self.gateway.configuration.write_text(self.settings + "\n" + entries)
         self.gateway.process.send_signal(signal.SIGHUP)
         self.wait_until_quiet()
+
+    def subscribe(self, topic: str) -> pathlib.Path:
+        """Returns a file that gets the topic of each message."""
+        path = self.folder / f"messages-{time.monotonic_ns()}"
+        with path.open("wb") as file:
+            spawn("mosquitto_sub", "-p", self.broker_port, "-t", topic, "-t", "ready", "-F", "%t", stdout=file)
+
+        def is_subscribed() -> bytes:
+            subprocess.run(["mosquitto_pub", "-p", str(self.broker_port), "-t", "ready", "-n"], check=True)
+            return path.read_bytes()
+
+        until("the subscriber is ready", is_subscribed)
+        return path
 
     def restart(self) -> None:
         self.gateway.stop()
