@@ -14,6 +14,8 @@ package struct HourSchedule: Sendable {
     package static let unsavedRowLimit = 32_768
     private static let batchReadings: UInt64 = 4096
     private static let batchTime = Duration.seconds(60)
+    /// A summary costs more for each series than for each reading, so a busy site gathers several batches.
+    private static let gatherTime: Duration = .seconds(15)
     private static let saveInterval = Duration.seconds(86_400)
     /// The pause between two comparisons doubles from this one on.
     private static let firstPause = Duration.seconds(2)
@@ -62,13 +64,19 @@ package struct HourSchedule: Sendable {
     package var deadline: Duration? {
         // The next look shows what a summary has left.
         if isBacklogOutdated { return summarizedAt }
-        let summary = backlogReadings > 0 ? summarizedAt.map { $0 + Self.batchTime } : nil
+        let summary = backlogReadings > 0 ? summarizedAt.map { $0 + summaryPause } : nil
         return (peers.values.map(\.due) + [summary].compactMap(\.self)).min()
     }
 
     package func shouldSummarize(now: Duration) -> Bool {
         guard backlogReadings > 0, let summarizedAt else { return backlogReadings > 0 }
-        return backlogReadings >= Self.batchReadings || now - summarizedAt >= Self.batchTime
+        return now - summarizedAt >= summaryPause
+    }
+
+    /// A small ring gathers no batches, as it could give up large readings meanwhile.
+    private var summaryPause: Duration {
+        guard backlogReadings >= Self.batchReadings else { return Self.batchTime }
+        return backlogReadings < min(4 * Self.batchReadings, ringBytes / 4096) ? Self.gatherTime : .zero
     }
 
     package mutating func summarized(now: Duration) {

@@ -41,6 +41,8 @@ package struct HourStore: Sendable {
     package static let seriesLimit: Int = 4 * Limits.series
     /// So many fit into one value, whatever their names.
     static let lostChunkLimit = 1024
+    /// For one ``preload(_:)``, whose chunks are in memory together.
+    static let seriesAtOnce: Int = 128
 
     let store: any KeyValueStore
     /// The offsets whose readings are in the rows.
@@ -65,7 +67,7 @@ package struct HourStore: Sendable {
     /// The size of the stored chunks.
     package private(set) var bytes = 0
     private var oldestStoredPeriod: Int64?
-    /// The values of chunks that ``preload(_:in:)`` has read.
+    /// The values of chunks that ``preload(_:)`` has read.
     private var preloaded: [Place: [UInt8]] = [:]
 
     /// It is empty until ``load()``.
@@ -122,9 +124,9 @@ package struct HourStore: Sendable {
 
     /// Reads the chunks of these hours in one call of the store, and keeps them in this snapshot until the next call.
     /// After a failure each chunk is read by itself, which shows the cause.
-    mutating func preload(_ series: ArraySlice<StoredSeries>, in hours: Range<Int64>) async {
-        let places: [Place] = series.flatMap { each in
-            storedPeriods(of: each, in: hours).map { Place(series: each, period: $0) }
+    mutating func preload(_ wanted: [(series: StoredSeries, hours: Range<Int64>)]) async {
+        let places: [Place] = wanted.flatMap { series, hours in
+            storedPeriods(of: series, in: hours).map { Place(series: series, period: $0) }
         }
         preloaded.removeAll(keepingCapacity: true)
         guard !places.isEmpty else { return }
@@ -276,15 +278,20 @@ package struct HourStore: Sendable {
     package mutating func save(held: Set<LogID>) async throws -> Int {
         var saved = self
         var writes: [KeyValueWrite] = []
-        for (series, recent) in unsaved.sorted(by: { $0.key < $1.key }) {
-            for period in recent.periods.sorted() {
-                let rows = recent.rows(in: HourChunk.hours(of: period))
-                var chunk = try await chunk(of: series, period: period)
-                guard (try? chunk.update(with: rows)) != nil, let all = try? chunk.rows() else {
-                    throw DamagedChunk(series: series, period: period)
-                }
-                saved.directory[series, default: [:]][period] = Self.write(chunk, rows: all, of: series, to: &writes)
+        var stored: HourStore = self
+        let changed: [(series: StoredSeries, period: Int64)] = unsaved.keys.sorted().flatMap { series in
+            (unsaved[series]?.periods ?? []).sorted().map { (series, $0) }
+        }
+        for (place, (series, period)) in changed.enumerated() {
+            if place.isMultiple(of: Self.seriesAtOnce) {
+                await stored.preload(changed[place...].prefix(Self.seriesAtOnce).map { ($0, HourChunk.hours(of: $1)) })
             }
+            let rows: [Summary] = unsaved[series]?.rows(in: HourChunk.hours(of: period)) ?? []
+            var chunk: HourChunk = try await stored.chunk(of: series, period: period)
+            guard (try? chunk.update(with: rows)) != nil, let all = try? chunk.rows() else {
+                throw DamagedChunk(series: series, period: period)
+            }
+            saved.directory[series, default: [:]][period] = Self.write(chunk, rows: all, of: series, to: &writes)
         }
         for series in unsavedRecipes.sorted() {
             var bytes = series.encoded

@@ -66,10 +66,11 @@ package struct Summarizer: Sendable {
         let (batch, read) = await readOldest(of: backlog, meanings)
         var changed: Rows = [:]
         var mixed: [StoredSeries: [Int64: (row: Summary, points: ArraySlice<Point>)]] = [:]
-        for (series, points) in batch {
+        let parts: [StoredSeries: [(hour: Int64, points: ArraySlice<Point>)]] = batch.mapValues(\.byHour)
+        let known: Rows = try await rows(of: parts.mapValues { $0.map(\.hour) })
+        for (series, parts) in parts {
             let recipe = meanings.recipe(series)
-            let parts = points.byHour
-            let known = try await rows(of: series, hours: parts.map(\.hour))
+            let known: [Int64: Summary] = known[series] ?? [:]
             for (hour, points) in parts {
                 let new = Summary(points, recipe)
                 if let row = known[hour], row.overlaps(new) {
@@ -99,14 +100,26 @@ package struct Summarizer: Sendable {
         return !read.isEmpty || backlog.contains { undated[$0.key]?.intersection($0.value).isEmpty == false }
     }
 
-    private func rows(of series: StoredSeries, hours numbers: [Int64]) async throws -> [Int64: Summary] {
-        var known: [Int64: Summary] = [:]
-        for hour in numbers { known[hour] = hours.unsaved[series]?.unpackedRow(of: hour) }
-        let missing = numbers.filter { known[$0] == nil }
-        for (_, part) in Dictionary(grouping: missing, by: HourChunk.period) {
-            for row in try await hours.rows(of: series, in: part[0]..<part[part.count - 1] + 1) {
-                known[row.hour] = row
+    /// Returns the rows that these hours have already.
+    ///
+    /// - Parameter wanted: The hours of each series, ascending.
+    private func rows(of wanted: [StoredSeries: [Int64]]) async throws -> Rows {
+        var known: Rows = [:]
+        var missing: [(series: StoredSeries, hours: Range<Int64>)] = []
+        for (series, numbers) in wanted {
+            var inMemory: [Int64: Summary] = [:]
+            for hour in numbers { inMemory[hour] = hours.unsaved[series]?.unpackedRow(of: hour) }
+            known[series] = inMemory
+            for part in Dictionary(grouping: numbers.filter { inMemory[$0] == nil }, by: HourChunk.period).values {
+                missing.append((series, part[0]..<part[part.count - 1] + 1))
             }
+        }
+        var stored: HourStore = hours
+        for (place, (series, numbers)) in missing.enumerated() {
+            if place.isMultiple(of: HourStore.seriesAtOnce) {
+                await stored.preload(Array(missing[place...].prefix(HourStore.seriesAtOnce)))
+            }
+            for row in try await stored.rows(of: series, in: numbers) { known[series]?[row.hour] = row }
         }
         return known
     }
@@ -134,11 +147,12 @@ package struct Summarizer: Sendable {
         for (log, sources) in found.sorted(by: { $0.key < $1.key }) {
             let storer = meanings.storer(log)
             for (series, points) in sources where !series.isUploadWindow {
-                var merge = merges.removeValue(forKey: meanings.place(series, storer)) ?? PointMerge()
+                let place: StoredSeries = meanings.place(series, storer)
+                var merge = merges.removeValue(forKey: place) ?? PointMerge()
                 for point in points {
                     merge.add(Point(point, of: series, storer: storer), log: log, offset: point.offset)
                 }
-                merges[meanings.place(series, storer)] = merge
+                merges[place] = merge
             }
             let isWhole = defects.damage.isEmpty && defects.failure == nil && overwritten.isEmpty && untrusted.isEmpty
             offsets[log] = isWhole ? part.ranges[log] : OffsetRanges(exactly: sources.values.joined().map(\.offset))

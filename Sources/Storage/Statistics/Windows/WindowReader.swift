@@ -39,7 +39,7 @@ package struct WindowReader {
 
     /// The bytes of the packed summaries of one page.
     private static let packedLimit: Int64 = 8 << 20
-    /// So many are read from the store, or given to the engine, before other queries get their turn.
+    /// So many are given to the engine before other queries get their turn.
     private static let seriesAtOnce: Int = 128
 
     /// For people.
@@ -200,11 +200,11 @@ package struct WindowReader {
         var page = WindowPage(query, lens, store)
         var later: Int64 = limit
         for place in selected.indices {
-            if place.isMultiple(of: Self.seriesAtOnce) {
+            if place.isMultiple(of: HourStore.seriesAtOnce) {
                 await Task.yield()
                 try Task.checkCancellation()
                 await store.preload(
-                    selected[place...].prefix(Self.seriesAtOnce), in: first - context..<hours.upperBound)
+                    selected[place...].prefix(HourStore.seriesAtOnce).map { ($0, first - context..<hours.upperBound) })
             }
             await load(selected[place], hours, withContext: needsContext, from: store, into: &page)
             // The directory does not tell where the rows of a period begin, or pause.
