@@ -4,7 +4,7 @@ import Catalogue
 package enum Units {
     /// The usual spelling of a unit that a device announces; `nil` for an empty or blank one.
     package static func announced(_ unit: String?) -> String? {
-        unit.flatMap { $0.allSatisfy(\.isWhitespace) ? nil : UnitTable.symbol(of: $0) ?? $0 }
+        unit.flatMap { UnitTable.symbol(of: $0) ?? ($0.allSatisfy(\.isWhitespace) ? nil : $0) }
     }
 
     /// Returns the unit if a series can have it, and otherwise `nil`.
