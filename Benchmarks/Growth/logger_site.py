@@ -145,11 +145,11 @@ class LoggerSite:
         return time.clock_gettime(clock.value) * 1000
 
     def wait_until_quiet(self) -> None:
-        """Until the gateway has used less than a twentieth of a processor for half a second."""
+        """Until the gateway has used less than a fifth of a processor for half a second."""
         def is_quiet() -> bool:
             before = self.gateway_milliseconds()
             time.sleep(0.5)
-            return self.gateway_milliseconds() - before < 25
+            return self.gateway_milliseconds() - before < 100
 
         until("the gateway is idle", is_quiet)
 

@@ -37,10 +37,7 @@ struct SensorQuestions: Sendable {
         if exchange(&watchedRevision, with: values.doubtRevision) != values.doubtRevision {
             watched = Array(needs.indices)
         }
-        watched = watched.filter { place in
-            !needs[place].declaredAges.isEmpty
-                || values.doubt(about: values[needs[place].name].first, neededAt: now) != nil
-        }
+        watched = watched.filter { Self.mayBecomeDue(needs[$0], values, now: now) }
         for place in watched {
             let need: Need = needs[place]
             let entry: CurrentValues.Entry? = values[need.name].first
@@ -58,6 +55,15 @@ struct SensorQuestions: Sendable {
             needs[place].askedAt = now
             step.directives.append(.askSensor(need.series))
         }
+    }
+
+    /// A value that no rule needs to be current is asked for only during the wait of each doubt.
+    private static func mayBecomeDue(_ need: Need, _ values: CurrentValues, now: Duration) -> Bool {
+        guard need.declaredAges.isEmpty else { return true }
+        guard let doubt: Duration = values.doubt(about: values[need.name].first, neededAt: need.since) else {
+            return false
+        }
+        return need.askedAt.map { $0 < doubt || now < doubt + RuleTiming.answerTime } ?? true
     }
 
     private mutating func findNeeds(_ values: CurrentValues, _ step: Step) {
