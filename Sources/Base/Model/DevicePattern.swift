@@ -8,7 +8,8 @@ package struct DevicePattern: Hashable, Sendable {
 
     /// Returns `nil` for an id without the placeholder.
     package init?(_ id: String) {
-        guard let place = id.firstRange(of: Self.placeholder) else { return nil }
+        // The search builds a table first, and most ids have no brace.
+        guard id.utf8.contains(UInt8(ascii: "{")), let place = id.firstRange(of: Self.placeholder) else { return nil }
         prefix = String(id[..<place.lowerBound])
         suffix = String(id[place.upperBound...])
     }

@@ -54,6 +54,11 @@ package struct GatewayConfiguration: Hashable, Sendable {
     /// The element with this id, which may contain `{device}`.
     package func device(configuredAs id: String) -> DeviceConfiguration? { deviceList[id] }
 
+    /// Returns the element with this id, or else all patterns that a device with this id fits.
+    package func elements(of id: String) -> [DeviceConfiguration] {
+        deviceList[id].map { [$0] } ?? deviceList.patterns(matching: id)
+    }
+
     init(_ document: DocumentReader, inspect: FileInspection) {
         gateway = document.section("gateway", "The identity of this gateway.", IdentityConfiguration.init)
 

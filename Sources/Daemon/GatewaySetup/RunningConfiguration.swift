@@ -151,14 +151,6 @@ extension GatewayConfiguration {
     }
 }
 
-extension GatewayConfiguration {
-    /// Returns the element with this id, or else all patterns that a device with this id fits.
-    package func elements(of id: String) -> [DeviceConfiguration] {
-        if let own = device(configuredAs: id) { return [own] }
-        return devices.filter { DevicePattern($0.id)?.matches(id) == true }
-    }
-}
-
 extension DeviceConfiguration {
     /// `true` if the element creates a device for each name in its topic or payload.
     package var isPattern: Bool { DevicePattern(id) != nil }
