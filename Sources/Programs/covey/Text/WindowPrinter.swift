@@ -5,6 +5,9 @@ import Statistics
 
 /// Prints the windows of a gateway's answer. If it gets readings, it computes their windows.
 struct WindowPrinter: ReadingConsumer {
+    /// Readings and notes begin with other members.
+    private static let startOfWindow: String = #"{"t":"#
+
     /// `nil` for those that each line has.
     private let aggregates: [Aggregate]?
     private let format: ReadingFormat
@@ -46,6 +49,11 @@ struct WindowPrinter: ReadingConsumer {
             count += 1
             return try output.record(line)
         }
+        if format == .json || format == .jsonLines, line.starts(with: Self.startOfWindow.utf8) {
+            if rows % ReadingPrinter.sampled == 0 { reached = JSONValue(line)?["t"]?.integer.map(UnixTime.init) }
+            count += 1
+            return try print(json: line)
+        }
         if notes.consume(line) { return }
         let json = JSONValue(line)
         if let json, let row = WindowLine(line, json, aggregates) {
@@ -74,14 +82,16 @@ struct WindowPrinter: ReadingConsumer {
         printMessage("\(late) readings arrived after a later window had begun and are not counted")
     }
 
+    private mutating func print(json: ArraySlice<UInt8>) throws {
+        if format == .json { try output.write(rows == 0 ? "\n" : ",\n") }
+        try output.write(json)
+        if format == .jsonLines { try output.write("\n") }
+        rows += 1
+    }
+
     private mutating func print(_ row: WindowLine) throws {
         switch format {
-        case .json:
-            try output.write(rows == 0 ? "\n" : ",\n")
-            try output.write(row.json)
-        case .jsonLines:
-            try output.write(row.json)
-            try output.write("\n")
+        case .json, .jsonLines: return try print(json: row.json[...])
         case .csv: try output.record(row.csv(with: &csv))
         case .spreadsheet: try sheet?.add(row)
         case .line: if let line = row.lineProtocol { try output.record(line) }
