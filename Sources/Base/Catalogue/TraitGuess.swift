@@ -123,6 +123,10 @@ struct TraitGuess {
 extension String {
     /// `contains` builds a table for each search, which costs much more than the search in such short texts.
     fileprivate func containsBytes(of part: String) -> Bool {
-        utf8.indices.contains { utf8[$0...].starts(with: part.utf8) }
+        guard utf8.count >= part.utf8.count else { return false }
+        var (text, part) = (self, part)
+        return text.withUTF8 { text in
+            part.withUTF8 { part in text.indices.contains { text[$0...].starts(with: part) } }
+        }
     }
 }

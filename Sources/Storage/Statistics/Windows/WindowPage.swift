@@ -201,13 +201,18 @@ struct WindowPage: Sendable {
     }
 
     /// The readings of each series of the answer by its place, in the order of time.
-    mutating func route(_ readings: [(series: Series, log: LogID, points: [SeriesPoint])]) -> [Int: [Point]] {
+    ///
+    /// - Parameter routes: Returns those of a series, given its storer and whether it has numbers.
+    mutating func route(
+        _ readings: [(series: Series, log: LogID, points: [SeriesPoint])],
+        routes: (StoredSeries, _ isNumber: Bool) -> [SeriesLens.Route]
+    ) -> [Int: [Point]] {
         var merges: [Int: PointMerge] = [:]
         for (series, log, points) in readings where !points.isEmpty && !series.isUploadWindow {
             let storer = lens.storer(log)
             let known = summarized[log] ?? OffsetRanges()
             let isNumber = if case .number = points[0].value { true } else { false }
-            for route in lens.routes(of: series, storedBy: storer, isNumber: isNumber) {
+            for route in routes(StoredSeries(series, node: storer), isNumber) {
                 let place: Int = place(of: route, from: series)
                 var merge = merges.removeValue(forKey: place) ?? PointMerge()
                 for stored in points {

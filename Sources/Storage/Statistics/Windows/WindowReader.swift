@@ -321,7 +321,8 @@ package struct WindowReader {
         }
         let points = page.route(
             table.sources.map { ($0.series, $0.log, $0.points) }
-                + remote.map { ($0.key.series, $0.key.log, $0.value.map(\.point)) })
+                + remote.map { ($0.key.series, $0.key.log, $0.value.map(\.point)) }
+        ) { routes(of: $0, isNumber: $1) }
         guard try !page.widenDemand(for: points, times: times) else { return await scan(times, for: page) }
         ofPeers.removeAll { $0.point.time < times.upperBound }
         rest = times.upperBound..<rest.upperBound
