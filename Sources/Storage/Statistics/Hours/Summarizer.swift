@@ -66,9 +66,9 @@ package struct Summarizer: Sendable {
         let (batch, read) = await readOldest(of: backlog, meanings)
         var changed: Rows = [:]
         var mixed: [StoredSeries: [Int64: (row: Summary, points: ArraySlice<Point>)]] = [:]
-        let parts: [StoredSeries: [(hour: Int64, points: ArraySlice<Point>)]] = batch.mapValues(\.byHour)
-        let known: Rows = try await rows(of: parts.mapValues { $0.map(\.hour) })
-        for (series, parts) in parts {
+        let divided = batch.sorted { $0.key < $1.key }.map { (series: $0.key, parts: $0.value.byHour) }
+        let known: Rows = try await rows(of: divided.map { ($0.series, $0.parts.map(\.hour)) })
+        for (series, parts) in divided {
             let recipe = meanings.recipe(series)
             let known: [Int64: Summary] = known[series] ?? [:]
             for (hour, points) in parts {
@@ -102,11 +102,11 @@ package struct Summarizer: Sendable {
 
     /// Returns the rows that these hours have already.
     ///
-    /// - Parameter wanted: The hours of each series, ascending.
-    private func rows(of wanted: [StoredSeries: [Int64]]) async throws -> Rows {
+    /// - Parameter touched: The hours of each series, ascending.
+    private func rows(of touched: [(series: StoredSeries, hours: [Int64])]) async throws -> Rows {
         var known: Rows = [:]
         var missing: [(series: StoredSeries, hours: Range<Int64>)] = []
-        for (series, numbers) in wanted {
+        for (series, numbers) in touched {
             var inMemory: [Int64: Summary] = [:]
             for hour in numbers { inMemory[hour] = hours.unsaved[series]?.unpackedRow(of: hour) }
             known[series] = inMemory
