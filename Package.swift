@@ -234,7 +234,7 @@ addFolder(
             resources: [
                 "index.html", "manifest.json", "style.css", "views.css", "elements.js", "words.js", "requests.js",
                 "resource.js", "model.js", "connection.js", "catalog.js", "widgets.js", "account.js", "alarms.js",
-                "relays.js",
+                "relays.js", "controls.js", "places.js",
                 "home.js", "devices.js", "ranges.js", "traces.js", "plot.js", "gestures.js", "chart.js", "download.js",
                 "morning.js", "limits.js", "notifiers.js", "report.js", "site.js", "system.js", "main.js",
             ].map { .embedInCode("Page/" + $0) }, swiftSettings: strict),

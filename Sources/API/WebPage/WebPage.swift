@@ -12,7 +12,7 @@ package enum WebPage {
         Files.catalog_js, Files.widgets_js, Files.account_js, Files.alarms_js, Files.relays_js, Files.home_js,
         Files.devices_js, Files.ranges_js, Files.traces_js, Files.plot_js, Files.gestures_js, Files.chart_js,
         Files.download_js, Files.morning_js, Files.limits_js, Files.notifiers_js, Files.report_js, Files.site_js,
-        Files.system_js, Files.main_js,
+        Files.controls_js, Files.places_js, Files.system_js, Files.main_js,
     ]
 
     package static var script: [UInt8] { scripts.flatMap(withoutComments) }

@@ -138,7 +138,7 @@ def task(name):
 
 
 def sees_the_morning():
-    see("Alarms that ended since you last looked Frost: air")
+    see("1 alarm ended since you last looked Frost: air")
     see("Last night air 3.5 to 9 °C", ".morning")
     see("Used yesterday water 3 m", ".morning")
     see("Next on the schedule Watering Fri", ".morning")
@@ -151,7 +151,7 @@ def sees_the_morning():
         until("the leak is shown while it lasts", lambda is_wet=is_wet: ("floor-z reports water" in browser.text()) == is_wet)
     until("its own counts are no values", lambda: "outage" not in browser.text())
     use("Seen")
-    until("it has gone", lambda: "Alarms that ended since you last looked" not in browser.text())
+    until("it has gone", lambda: "ended since you last looked" not in browser.text())
 
 
 def can_install_the_page():

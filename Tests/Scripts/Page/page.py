@@ -103,10 +103,11 @@ def switches_the_pump(verb):
 
 
 def changes_a_setpoint(gateway, value):
-    browser.type("Heating: on below", str(value))
-    use("Save heating")
+    use("Adjust Heating")
+    browser.type("On below (", str(value))
+    use("Save")
     see(f"Saved: on below {value} °C")
-    see("Control heating: ", "[data-key^=heater]")
+    see(f"On below {value} °C, off above 18 °C Tomatoes air ", "[data-key^=heater]")
     until("the site has it", lambda: gateway.get("/v1/state/setpoints/heat-on")["value"] == str(value))
 
 
@@ -123,12 +124,16 @@ def morning(gateway, uses_keyboard, setpoint):
 
 
 def refuses_mistakes():
-    browser.type("Heating: on below", "25" + Keys.ENTER)
+    use("Adjust Heating")
+    browser.type("On below (", "25" + Keys.ENTER)
     see("must be lower than")
-    browser.type("Heating: on below", "15,5")
-    for typed, answer in ("1.000", "as a plain number"), ("185", "far from 18"), ("18,5", "off above 18.5"), ("18", "off above 18 "):
-        browser.type("Heating: off above", typed + Keys.ENTER)
+    browser.type("On below (", "15,5")
+    for typed, answer in ("1.000", "as a plain number"), ("185", "far from 18"), ("18,5", "Saved: on below 15.5 °C, off above 18.5"):
+        browser.type("Off above", typed + Keys.ENTER)
         see(answer)
+    use("Adjust Heating")
+    browser.type("Off above", "18" + Keys.ENTER)
+    see("Saved: on below 15.5 °C, off above 18 ")
     browser.go("control")
     browser.type("Key", "heat-on" + Keys.ENTER)
     see("Make heat-on empty?")

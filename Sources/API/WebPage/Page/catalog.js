@@ -50,8 +50,14 @@ async function saveSettings(id, changes) {
   sharedSettings.set({ ...sharedSettings.value, [key]: body });
 }
 
+/**
+ * zigbee2mqtt reports on itself as if it were a device.
+ * @param {string} id
+ */
+const isBridge = id => id === "bridge" && meaningOf({ device: id, metric: "state" }) != null;
+
 /** @param {string} id */
-const nameOf = id => settingsOf(id).name || catalog.inheritedNames.get(id) || (id === "derived" ? "Calculated" : id);
+const nameOf = id => settingsOf(id).name || catalog.inheritedNames.get(id) || (id === "derived" ? "Calculated" : isBridge(id) ? "Zigbee bridge" : id);
 
 /** @param {{device: string, metric: string}} series */
 function labelOf({ device, metric }, { labels } = settingsOf(device)) {
@@ -84,6 +90,36 @@ function displayText(reading, round = value => value) {
 
 /** @param {{device: string, metric: string}} series */
 const titleOf = series => `${nameOf(series.device)} · ${labelOf(series)}`;
+
+/**
+ * The name of a series in a sentence. The device's name is enough for its most telling value.
+ * @param {{device: string, metric: string}} series
+ */
+const subjectOf = series => series.device === "derived" ? labelOf(series) : meaningOf(series)?.rank === 0 ? nameOf(series.device) : titleOf(series);
+
+/**
+ * The state of a flag whose time people ask for: a door's open time, although its contact is true while it is closed.
+ * @param {{device: string, metric: string}} series
+ */
+const notableState = series => !/^open$/i.test(valueText(series, false));
+
+/**
+ * The state of a flag that lies beyond a limit: "below 0.5" means false. Null if both states do, or neither.
+ * @param {string} side Such as "below" or "on_above".
+ * @param {number | null} limit
+ */
+function stateBeyond(side, limit) {
+  const states = [false, true].filter(state => limit != null && (side.endsWith("below") ? +state < limit : +state > limit));
+  return states.length === 1 ? states[0] : null;
+}
+
+/**
+ * Gives the word of a state for the numbers in a sentence of the gateway: "Door is 0, below 1" becomes "Door is open".
+ * @param {Reading | undefined} reading
+ * @param {string} text
+ */
+const inStateWords = (reading, text) => typeof reading?.value !== "boolean" ? text
+  : text.replace(/ (is|was) ([01])(, (below|above) [\d.]*\d)?(?![\d.]*\d)/, (_, verb, state) => ` ${verb} ${valueText(reading, state === "1").toLowerCase()}`);
 
 const catalog = {
   /** @type {unknown[]} */
@@ -214,7 +250,7 @@ function troubleOf(device) {
   if (isSilent(device)) return device.readings.length ? `Silent for ${duration(now() - lastHeard(device))}` : "Silent";
   if (device.readings.some(reading => reading.quality === "bad")) return "Reports a bad value";
   if (hasLowBattery(device)) return "Battery low";
-  const overdue = device.readings.find(reading => reading.interval_ms != null && reading.state === "overdue");
+  const overdue = device.readings.find(reading => reading.interval_ms != null && tariffsOf(reading).every(({ state }) => state === "overdue"));
   return overdue ? `${labelOf(overdue, device.settings)} is ${duration(now() - overdue.t)} old` : "";
 }
 

@@ -11,7 +11,10 @@ const chartTraces = new Resource("the chart", () => {
   return range && range.until > now() - MINUTE ? Math.max(3 * SECOND, Math.min((range.until - range.since) / 800, 10 * MINUTE)) : 10 * MINUTE;
 }, async () => {
   const range = chosenRange();
-  return range ? Promise.all(chosenSeries().map(series => loadTrace(series, range))) : [];
+  if (!range) return [];
+  const chosen = chosenSeries(), traces = await Promise.all([...chosen, ...shadedRelays(chosen)].map(series => loadTrace(series, range)));
+  const runs = traces.splice(chosen.length);
+  return traces.map(trace => ({ ...trace, runs }));
 });
 /**
  * They stay on the screen while another range is loading.
@@ -49,6 +52,12 @@ function chosenSeries() {
   return [[parameter("device"), parameter("metric"), parameter("gateway")], ...others].filter(([device, metric]) => device && metric)
     .slice(0, MOST_SERIES).map(([device, metric, gateway]) => ({ device: String(device), metric: String(metric), gateway: String(gateway ?? "") }));
 }
+
+/**
+ * A comparison has no runs, as their colours are those of its lines.
+ * @param {Series[]} chosen
+ */
+const shadedRelays = chosen => chosen.length === 1 ? relaySeriesOf(chosen[0]) : [];
 
 /** @param {Series[]} list */
 function seriesLink([first, ...others]) {
@@ -127,6 +136,33 @@ function foldedNotes({ notes, notes_summary: summary }) {
   return summary && notes.length > 1 ? element("details.notes", {}, element("summary.warn", {}, `${counted(notes.length, "note")}: ${summary}`), lines) : lines;
 }
 
+/**
+ * Such as "Time open".
+ * @param {Series} series
+ */
+function stateTimeLabel(series) {
+  const word = valueText(series, notableState(series)).toLowerCase();
+  return word === "yes" ? "Time “yes”" : "Time " + word;
+}
+
+/**
+ * The key to the shaded runs, with their totals.
+ * @param {Trace} trace
+ */
+const runsKey = trace => trace.runs?.map(({ series, total }) =>
+  element("span.key." + runColour(trace, series.device), {}, `${nameOf(series.device)} ${total == null ? "has not reported" : total ? "ran " + runTime(total) : "did not run"}`));
+
+/**
+ * The use of a meter, if the chart has all its tariffs.
+ * @param {Trace[]} traces
+ */
+function tariffsTotal(traces) {
+  const readings = traces.map(trace => latestOf(trace.series)), tariffs = readings[0] ? tariffsOf(readings[0]) : [];
+  if (tariffs.length < 2 || !tariffs.every(tariff => readings.includes(tariff))) return null;
+  const sum = sumOfTariffs(tariffs, tariffs.map(tariff => traces[readings.indexOf(tariff)]), traces[0].since);
+  return sum.total != null && element("span", {}, "Total of all tariffs ", element("strong", {}, useText(sum.total, traces[0].unit)), gapRemark(sum));
+}
+
 /** @param {Trace} trace @param {number} index @param {boolean} isLoading */
 function legendEntry(trace, index, isLoading) {
   const { series, kind, unit, total, steps, texts = [] } = trace, reading = latestOf(series), all = chosenSeries();
@@ -135,9 +171,10 @@ function legendEntry(trace, index, isLoading) {
   const facts = [
     kind === "number" && Object.entries({ Lowest: trace.lowest, Highest: trace.highest })
       .map(([label, extreme]) => extreme && fact(label, detailed(amount(rounded(extreme.value), unit), dateAndTime(extreme.t)))),
-    total != null && (kind === "flag" ? fact(`Time “${valueText(series, true)}”`, runTime(total)) : fact("Total", useText(total, unit) + gapRemark(trace))),
+    total != null && (kind === "flag" ? fact(stateTimeLabel(series), runTime(notableTime(trace))) : fact("Total", useText(total, unit) + gapRemark(trace))),
   ];
-  const limits = limitsOf(series).map(limit => limit.label + unitSuffix(unit));
+  const limits = kind === "flag" ? alarmsOn(series).flatMap(alarm => alarmingState(alarm, series) ? `${plainRule(alarm.name)}: when ${alarmingState(alarm, series)}` : [])
+    : limitsOf(series).filter(limit => !limit.relay).map(limit => limit.label + unitSuffix(unit));
   const isEmpty = !isLoading && !texts.length && !steps.some(step => step.t >= trace.since);
   return element(`article.card.legend.series-${index}`, { "data-key": JSON.stringify(series) },
     element("div.title", {}, heading(element("a", { href: link("device", { id: series.device, gateway: series.gateway }) }, seriesTitle(series))),
@@ -148,7 +185,8 @@ function legendEntry(trace, index, isLoading) {
     trace.every && element("small", {}, `Each bar is the consumption per ${trace.every}.`,
       steps.some(step => step.after_gap) && " A pale, dashed bar includes the consumption during the preceding gap."),
     isEmpty && note(steps.length ? "No change in this period." : "No readings in this period."),
-    limits.length > 0 && element("small", {}, "Alarm limits – " + limits.join("; ")), foldedNotes(trace),
+    controlsFollowing(series).map(control => element("small", {}, `${control.devices.map(nameOf).join(" or ")} – ${controlText(control)}`)),
+    limits.length > 0 && element("small", {}, "Alarms – " + limits.join("; ")), foldedNotes(trace),
     texts.length > 0 && table(seriesTitle(series), ["Time", "Value"], texts,
       ({ t, value }) => [`${shortDate(t)}, ${exactTime(t)}`, String(value)], "", "texts" + index));
 }
@@ -180,12 +218,14 @@ function interactivePlot(traces, range) {
 
 function chartView() {
   const series = chosenSeries(), range = chosenRange();
-  if (!series.length) return [heading("Charts", 1), element("div.finder", {}, filterField("Search values")), seriesChoices(parameter("filter"))];
+  if (!series.length) {
+    return [heading("Charts", 1), element("div.finder", {}, filterField("Search values")), !parameter("filter") && chartGallery(), seriesChoices(parameter("filter"))];
+  }
   const title = heading(series.length > 1 ? "Comparison" : seriesTitle(series[0]), 1);
   if (!range) return [title, rangeChips(null), element("p.error", {}, "This time range cannot be shown: its start must be before its end. Choose another one.")];
   // Only its latest value shows that a series has texts.
-  const isReady = (latest.value || latest.error) && (site.value || site.error);
-  const loaded = isReady ? chartTraces.read(JSON.stringify([series, Object.keys(NO_RANGE).map(parameter)])) : null;
+  const isReady = [latest, site, rules].every(resource => resource.value || resource.error);
+  const loaded = isReady ? chartTraces.read(JSON.stringify([series, shadedRelays(series), Object.keys(NO_RANGE).map(parameter)])) : null;
   const traces = loaded ?? previousTraces.filter(trace => series.some(other => isSameSeries(other, trace.series)));
   previousTraces = traces;
   // The heading and the download have exactly the range of the totals.
@@ -196,6 +236,7 @@ function chartView() {
       element("div.toolbar", {}, iconButton("earlier", "Earlier", () => shift(range, -1)), element("strong", {}, rangeText(range)),
         iconButton("later", "Later", () => shift(range, 1), { "aria-disabled": String(reachesNow(range)) })),
       traces.length ? interactivePlot(traces, range) : element("p.placeholder", {}, chartTraces.error ? "" : "Loading…"),
+      element("p.totals", {}, loaded?.[0] && [tariffsTotal(loaded), runsKey(loaded[0])]),
       element("small.zone", {}, `Times are in the zone ${TIME_ZONE}.`),
       element("div.actions", {}, iconButton("plus", "Zoom in", () => zoom(range, 0.5)), iconButton("minus", "Zoom out", () => zoom(range, 2)),
         series.length < MOST_SERIES && button("Compare…", chooseSeries), button("Download…", () => chooseDownload(series, range)))),

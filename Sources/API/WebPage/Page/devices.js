@@ -109,7 +109,7 @@ function editDevice(device) {
   const text = { maxlength: 80, autocapitalize: "sentences" };
   openSheet(`Edit ${device.name}`, () => form("edit", save,
     field("Name", "name", { ...text, value: settings.name, placeholder: id }),
-    field("Group", "group", { ...text, value: settings.group, list: "groups", placeholder: "such as a house or a room" }),
+    field("Place", "group", { ...text, value: settings.group, list: "groups", placeholder: "such as a house or a room" }),
     suggestions("groups", new Set(allDevices().map(device => device.settings.group).filter(Boolean))),
     readings.map(reading => element("div.pair", {},
       field(`Name of the value ${reading.metric}`, "label " + reading.metric, {
@@ -183,7 +183,7 @@ function deviceView() {
     heading(device.name, 1), note([device.settings.group, device.settings.name && id].filter(Boolean).join(" · "), " ", trouble && badge("warn", trouble)),
     deviceActions(device),
     element("div.cards", {},
-      relay && element("article.card.device.wide", { "data-key": "relay" }, relaySwitch(device, relay), controlsOf(id).map(control => controlForm(control, relay)),
+      relay && element("article.card.device.wide", { "data-key": "relay" }, relaySwitch(device, relay), controlsOf(id).map(controlSummary),
         element("footer", {}, element("a", { href: link("series", { device: id, metric: "command", hours: 168 }) }, "Past commands"))),
       shown.map(reading => element("article.card.device", { "data-key": "value " + reading.metric + reading.unit },
         valueLink(device, reading, true), element("footer", {}, readingDetail(reading))))),

@@ -1,8 +1,10 @@
-// The first screen: the verdict, what needs attention, and a card for each device.
+// The first screen: the verdict, what needs attention, and each place with its chart and a card for each device.
 
 const CARDS_PER_PAGE = 60;
-/** More would push the values off a phone's screen. */
-const ITEMS_ON_HOME = 3;
+/** A place with more cards gets the whole width of a desktop. Smaller ones stand side by side. */
+const CARDS_OF_SMALL_PLACE = 4;
+/** @type {[RegExp, Icon][]} By the quantity or the metric of a card's first value. */
+const DEVICE_ICONS = [[/temperature/, "thermometer"], [/humidity|moisture|water|rain|precipitation|volume/, "drop"], [/power|energy|voltage|current/, "bolt"], [/contact|open/, "door"]];
 
 /** @type {Resource<API.Chart>} */
 const todaysUse = new Resource("today's consumption", 2 * MINUTE, path => loadChart(path));
@@ -26,7 +28,7 @@ const hasAlarm = ({ device, metric }) => alarms.value?.alarms.some(alarm => alar
 
 /** @param {Device} device @param {Reading} reading @param {boolean} isHeadline @param {ShownValue} shown */
 function valueLink(device, reading, isHeadline, { label = labelOf(reading, device.settings), text = displayText(reading), period } = {}) {
-  const isOld = isStale(reading) || isSilent(device), isAlarming = hasAlarm(reading), tone = isAlarming ? "alarming" : "";
+  const isOld = (period ? tariffsOf(reading) : [reading]).every(isStale) || isSilent(device), isAlarming = hasAlarm(reading), tone = isAlarming ? "alarming" : "";
   const attributes = {
     href: period ? meterLink(reading, { period }) : chartLink(reading, { period }), "data-key": reading.metric + reading.unit,
     "aria-label": `${device.name}, ${label}: ${text}${isOld ? ", not current" : ""}${isAlarming ? ", alarm" : ""}`,
@@ -69,72 +71,90 @@ function deviceCard(device, today) {
   const relay = relayOf(device), trouble = model.lostAt ? "" : troubleOf(device), controls = relay ? controlsOf(device.id) : [];
   const shown = [...new Set([...cardValues(device), ...device.readings.filter(hasAlarm)])].filter(isFirstTariff);
   const rest = device.readings.filter(reading => !shown.includes(reading) && (!relay || reading.metric !== "switched")).length;
-  const age = shown.length ? (shown.some(isPeriodic) ? "" : "Reported ") + ago(lastHeard(device)) : !relay && "No readings yet";
-  return element(`article.card.device.${controls.length ? "wide" : ""}`, { "data-key": device.id + "\n" + device.gateway },
-    heading(element("a", { href: deviceLink(device) }, device.name), 3),
-    relay && relaySwitch(device, relay), relay && controls.map(control => controlForm(control, relay)),
+  const age = !relay && (shown.length ? ago(lastHeard(device)) : "No readings yet");
+  const subject = shown[0] && (meaningOf(shown[0])?.quantity ?? shown[0].metric);
+  const symbol = relay ? "power" : DEVICE_ICONS.find(([pattern]) => pattern.test(subject))?.[1] ?? "gauge";
+  return element(`article.card.device.${controls.length ? "wide" : ""}.${relay?.reported === "on" && !model.lostAt ? "running" : ""}`, { "data-key": device.id + "\n" + device.gateway },
+    heading(element("a", { href: deviceLink(device) }, icon(symbol), device.name), 3),
+    relay && relaySwitch(device, relay), controls.map(controlSummary),
     shown.map((reading, index) => valueLink(device, reading, !relay && index === 0, valueOnCard(reading, today))),
     (trouble || age) && element("footer", {}, trouble ? badge("warn", trouble) : element("span", {}, age),
       rest > 0 && element("a", { href: deviceLink(device) }, `${rest} more`)));
 }
 
 /**
- * Favourites come first, and devices without a group last. A favourite is in its group only while that group is chosen.
+ * Favourites come first, and devices without a place last. A favourite is in its place only while that place is chosen.
  * @param {Device[]} devices
+ * @param {Content} summary It follows the first section.
  */
-function cardSections(devices) {
-  const chosen = parameter("group"), matches = matcher(parameter("filter"));
+function cardSections(devices, summary) {
+  const chosen = parameter("group"), filter = parameter("filter"), matches = matcher(filter);
   const hasSections = devices.some(({ settings }) => settings.group || settings.favourite);
-  /** @type {Map<string, Device[]>} */
-  const groups = new Map();
-  const favourites = [], others = [];
-  // Relays follow the sensors, and wide cards come last, where they leave no holes.
+  // A relay with a control stands next to the chart of its place, and other relays follow the sensors.
   const switched = new Set(relays.value?.map(relay => relay.device));
   /** @param {Device} device */
-  const rank = ({ id }) => switched.has(id) ? 1 + +(controlsOf(id).length > 0) : 0;
-  for (const device of [...devices].sort((one, other) => rank(one) - rank(other))) {
-    const { group, favourite } = device.settings;
-    if (chosen && group !== chosen || !matches(device.searchText)) continue;
-    if (favourite && !chosen) favourites.push(device);
-    else if (group) appendTo(groups, group, device);
-    else others.push(device);
-  }
-  /** @type {[string, Device[]][]} */
+  const rank = ({ id }) => switched.has(id) ? controlsOf(id).length ? -1 : 1 : 0;
+  const found = devices.filter(device => (!chosen || device.settings.group === chosen) && matches(device.searchText)).sort((one, other) => rank(one) - rank(other));
+  const favourites = new Set(found.filter(device => device.settings.favourite && !chosen)), listed = new Set(found.filter(device => !favourites.has(device)));
+  const places = placesOf(devices);
   const sections = [
-    ["Favourites", favourites], ...[...groups].sort(([one], [other]) => compareNames(one, other)), [hasSections ? "Other devices" : "Devices", others],
+    { title: "Favourites", members: [...favourites], subject: undefined },
+    ...places.filter(({ name }) => !chosen || name === chosen).map(({ name, members, subject }) => ({
+      title: name || (hasSections ? "Other devices" : "Devices"), subject: filter ? undefined : subject,
+      members: members.filter(device => listed.has(device)).sort((one, other) => rank(one) - rank(other)),
+    })),
   ];
-  const { shown, pager } = paged(sections.flatMap(([, members]) => members), CARDS_PER_PAGE), onPage = new Set(shown);
-  // A site with one page of cards asks for all its meters, so that a search needs no request.
-  const meters = (devices.length > CARDS_PER_PAGE ? shown : devices).flatMap(cardValues).filter(isMeter);
-  const today = readMeterTotals(todaysUse, meters, periodRange("day", now()));
-  return element("div.sections", {}, sections.map(([title, members]) => {
-    const cards = members.filter(device => onPage.has(device)).map(device => deviceCard(device, today));
-    return cards.length > 0 && element("section", { "data-key": title }, heading(title), element("div.cards", {}, cards));
-  }), !shown.length && note("No device matches."), pager);
+  const { shown, pager } = paged(sections.flatMap(({ members }) => members), CARDS_PER_PAGE), onPage = new Set(shown);
+  // A site with one page of cards asks for all its meters and charts, so that a search needs no request.
+  const isPaged = devices.length > CARDS_PER_PAGE;
+  const today = readMeterTotals(todaysUse, (isPaged ? shown : devices).flatMap(cardValues).filter(isMeter), periodRange("day", now()));
+  const visible = sections.map(section => ({ ...section, cards: section.members.filter(device => onPage.has(device)) }))
+    // A place whose devices are all favourites still has its chart.
+    .filter(({ cards, members, subject }) => cards.length || subject && !members.length && onPage.has(sections[0].members[0]));
+  const chartOf = readGlances((isPaged || places.length > MOST_GLANCES ? visible : places).flatMap(({ subject }) => subject ?? []));
+  const [first, ...others] = visible.map(({ title, cards, subject }) =>
+    element(`section.place.${cards.length > CARDS_OF_SMALL_PLACE ? "large" : ""}`, { "data-key": title }, heading(title),
+      element("div.cards", {}, subject && chartOf(subject), cards.map(device => deviceCard(device, today)))));
+  return element("div.sections", {}, first ?? note("No device matches."), summary, others, pager);
 }
 
 /** @param {Device[]} devices */
 function groupChips(devices) {
   const groups = [...new Set(devices.map(device => device.settings.group))].filter(Boolean).sort(compareNames);
-  return groups.length > 0 && element("div.chips", { role: "group", "aria-label": "Groups" }, ["", ...groups].map(group =>
+  return groups.length > 0 && element("div.chips", { role: "group", "aria-label": "Places" }, ["", ...groups].map(group =>
     button(group || "All", () => replaceParameters({ group, page: null }), { "aria-pressed": String(group === parameter("group")), "data-key": group })));
 }
 
+/** The most urgent things. A phone shows two, so that its first screen has room for a card. */
+function homeNotices() {
+  const active = activeAlarms(), others = problems(), missed = missedAlarms(), room = isNarrow() ? 2 : 3;
+  // A fault has its line beside any number of alarms, as it may be their cause.
+  const shownAlarms = active.slice(0, room - Math.min(1, others.length)), shownOthers = others.slice(0, room - shownAlarms.length);
+  const count = active.length + others.length, rest = count - shownAlarms.length - shownOthers.length;
+  return [
+    ...shownAlarms.map(alarmItem), ...shownOthers.map(problemItem), missed.length > 0 && missedItem(missed, count + missed.length > room),
+    rest > 0 && element("a.more", { href: "#alarms" }, `Show ${number(rest)} more`),
+  ].filter(Boolean);
+}
+
+/**
+ * The bridge of zigbee2mqtt is of interest only while it fails, unless somebody has given it a place.
+ * @param {Device} device
+ */
+const hasCard = device => !isHidden(device) && (!isBridge(device.id) || device.settings.group || device.settings.favourite || troubleOf(device));
+
 function homeView() {
-  const { tone, text } = verdict(), active = activeAlarms(), others = problems();
-  const shownAlarms = active.slice(0, ITEMS_ON_HOME), shownOthers = others.slice(0, Math.max(1, ITEMS_ON_HOME - active.length));
-  const rest = active.length + others.length - shownAlarms.length - shownOthers.length;
-  const isReady = latest.value && [sharedSettings, meanings].every(resource => resource.value || resource.error);
+  const { tone, text } = verdict(), urgent = homeNotices();
+  const isReady = latest.value && [sharedSettings, meanings, rules, relays].every(resource => resource.value || resource.error);
   // It adds the devices that have never reported, which need not delay the first view.
   if (isReady) deviceCounts.read();
-  const devices = allDevices().filter(device => !isHidden(device));
+  const all = allDevices(), devices = all.length > 1 ? all.filter(hasCard) : all.filter(device => !isHidden(device));
+  const summary = isReady && !parameter("filter") && !parameter("group") && morningCard(devices), isSummaryLater = isNarrow() && urgent.length > 0;
   return [
     model.lostAt ? element("h1.verdict.dim", {}, icon("dim"), "Last known state") : element(`h1.verdict.${tone}`, {}, icon(tone), text),
-    element("section.stack", { "aria-label": "Needs attention" }, shownAlarms.map(alarmItem), shownOthers.map(problemItem),
-      rest > 0 && element("a.more", { href: "#alarms" }, `Show ${number(rest)} more`), missedAlarms()),
-    isReady && !parameter("filter") && !parameter("group") && morningCard(devices),
+    element("section.notices", { "aria-label": "Needs attention" }, urgent), !isSummaryLater && summary,
     !isReady ? note("Loading…") : devices.length ? [
-      element("div.finder", {}, filterField(`Search ${counted(devices.length, "device")}`), groupChips(devices)), cardSections(devices),
+      element("div.finder.home", {}, filterField(`Search ${counted(devices.length, "device")}`), groupChips(devices)), cardSections(devices, isSummaryLater && summary),
     ] : element("section.card.welcome", {}, heading("No readings yet"),
       element("p", {}, "Sensors appear here with their first message. ", element("code", {}, "sudo covey init"), " on the gateway finds them."),
       element("a", { href: link("device", { id: "(unrouted)" }) }, "Show unrouted messages")),

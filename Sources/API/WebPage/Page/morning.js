@@ -6,7 +6,18 @@ const nightExtremes = new Resource("the night's temperatures", RARELY, loadChart
 const yesterdaysUse = new Resource("yesterday's consumption", RARELY, loadChart);
 const yesterdaysRuns = new Resource("yesterday's run time", RARELY, loadChart);
 
-/** Alarms that have ended without an acknowledgement. They stay until this browser has seen them. */
+/**
+ * The key is a list of paths as JSON.
+ * @type {Resource<API.Chart[]>}
+ */
+const alarmExtremes = new Resource("the extremes of alarms", DAY, paths => Promise.all(JSON.parse(paths).map(loadChart)));
+
+/** @typedef {{began: AlarmEvent, ended: number, count: number, reading?: Reading}} MissedAlarm It spans all the times that the alarm was active. */
+
+/**
+ * The alarms that have ended without an acknowledgement, newest first. They stay until this browser has seen them.
+ * @returns {MissedAlarm[]}
+ */
 function missedAlarms() {
   const seenUntil = +remembered.get("seen"), events = alarmHistory.read() ?? [];
   /** @type {Map<string, {began: AlarmEvent, ended: number}[]>} */
@@ -19,20 +30,50 @@ function missedAlarms() {
     if (event.state === "cleared" && began && event.t > Math.max(seenUntil, now() - 7 * DAY)) appendTo(spells, key, { began, ended: event.t });
     if (["cleared", "acknowledged"].includes(event.state)) open.delete(key);
   }
-  if (!spells.size) return null;
-  const rows = [...spells.values()].reverse().slice(0, 5).map(list => {
-    const [{ began }] = list, { ended } = list[list.length - 1], reading = findReading(began.series), title = alarmTitle(began.alarm, began.series);
+  return [...spells.values()].reverse()
+    .map(list => ({ began: list[0].began, ended: list[list.length - 1].ended, count: list.length, reading: findReading(list[0].began.series) }));
+}
+
+/**
+ * The side of the limit that a number has crossed. An alarm on a flag, an aggregate or silence has none.
+ * @param {MissedAlarm} alarm
+ */
+const crossingOf = ({ began, reading }) => typeof reading?.value === "number" ? / is (-?[\d.]+)[^,]*, (below|above) (-?[\d.]+)/.exec(began.text) : null;
+
+/**
+ * Gives the worst value of the alarm, or else the one with which it began.
+ * @param {MissedAlarm} alarm
+ * @param {API.ChartTrace | undefined} trace
+ */
+function missedDetail(alarm, trace) {
+  const { began, reading } = alarm, [, first, side, limit] = crossingOf(alarm) ?? [], isLow = side === "below";
+  const extreme = isLow ? trace?.lowest : trace?.highest, factor = (reading && meaningOf(reading)?.display_factor) ?? 1;
+  if (!reading || !extreme || (extreme.value < +first * factor) !== isLow) return inStateWords(reading, alarmDetail(began)).replace(" is ", " was ");
+  return `${labelOf(reading)} ${isLow ? "fell" : "rose"} to ${amount(rounded(extreme.value), trace?.unit)}, ${side} ${number(+limit * factor)}`;
+}
+
+/** @param {MissedAlarm[]} missed @param {boolean} isFolded */
+function missedItem(missed, isFolded) {
+  const shown = missed.slice(0, 5), crossed = shown.filter(crossingOf);
+  const paths = crossed.flatMap(({ began, ended, reading }) => reading ? chartPath([seriesOf(reading)], { since: began.t, until: ended + 1 }, { every: "total" }) : []);
+  const charts = alarmExtremes.read(JSON.stringify(paths));
+  const rows = shown.map(alarm => {
+    const { began, ended, count, reading } = alarm, title = alarmTitle(began.alarm, began.series);
     return element("li", {}, element("strong", {}, reading ? element("a", { href: chartLink(reading, { since: began.t - 3 * HOUR, until: ended + 3 * HOUR }) }, title) : title),
-      element("small", {}, `${list.length > 1 ? `${list.length} times from` : "From"} ${moment(began.t)} to ${moment(ended)}. ${alarmDetail(began).replace(/ is (?=-?\d)/, " was ")}`));
+      element("small", {}, `${count > 1 ? `${count} times from` : "From"} ${moment(began.t)} to ${moment(ended)}. `, missedDetail(alarm, charts?.[crossed.indexOf(alarm)]?.traces[0])));
   });
   const markSeen = () => {
-    remembered.set("seen", String(Math.max(...events.map(({ t }) => t))));
+    remembered.set("seen", String(Math.max(...alarmHistory.value?.map(({ t }) => t) ?? [])));
     render();
   };
-  return element("article.alarm.warn", { "data-key": "missed" }, icon("dim"),
-    element("div.what", {}, element("small", {}, "Alarms that ended since you last looked"), element("ul", {}, rows),
-      spells.size > rows.length && element("a", { href: "#alarms" }, `${spells.size - rows.length} more`)),
-    element("div.actions", {}, button("Seen", markSeen)));
+  const title = `${counted(missed.length, "alarm")} ended since you last looked`;
+  const body = [
+    element("div.what", {}, !isFolded && element("small", {}, title), element("ul", {}, rows),
+      missed.length > rows.length && element("a", { href: "#alarms" }, `${missed.length - rows.length} more`)),
+    button("Seen", markSeen),
+  ];
+  return isFolded ? element("details.problem.warn", { "data-key": "missed" }, element("summary", {}, icon("dim"), title), element("div.alarm.missed", {}, body))
+    : element("article.alarm.missed.warn", { "data-key": "missed" }, icon("dim"), body);
 }
 
 /**
@@ -46,10 +87,11 @@ function importanceOf({ id, settings }, reading) {
   return 2 * +settings.favourite + Number(isWatched);
 }
 
-/** @param {API.ChartTrace} trace */
+/** @param {Partial<API.ChartTrace>} trace */
 function summaryText({ kind, total, lowest, highest, unit }) {
   if (total != null) return kind === "flag" ? runTime(total) : amount(roughly(total), unit);
-  return lowest && highest ? `${number(roughly(lowest.value))} to ${amount(roughly(highest.value), unit)}` : "";
+  if (!lowest || !highest) return "";
+  return (lowest.value === highest.value ? "" : `${number(roughly(lowest.value))} to `) + amount(roughly(highest.value), unit);
 }
 
 /**

@@ -106,7 +106,7 @@ function traceShapes({ series, kind, steps, hasEdges }, { x, since }, y) {
   const stairs = run => run.map(step => `${x(Math.max(since, step.t))} ${y(step.value)}H${x(step.end_t)}`).join("L");
   const runs = unbrokenRuns(steps), isHeld = hasEdges || meaningOf(series)?.kind === "held";
   return [
-    path("band", runs.map(run => hasEdges ? `M${stairs(run)}V${y(0)}H${x(Math.max(since, run[0].t))}z`
+    path("band", runs.map(run => hasEdges ? `M${stairs(run)}V${y(+!notableState(series))}H${x(Math.max(since, run[0].t))}z`
       : `M${points(run, "highest")}L${points([...run].reverse(), "lowest")}z`)),
     path("line", runs.map(run => "M" + (isHeld ? stairs(run) : points(run, "value")))),
     // A line of one point would not be seen.
@@ -130,36 +130,88 @@ function stepAt({ kind, steps, since, until }, time) {
   return steps.find(({ t, end_t }) => t <= time && time < end_t) ?? steps.find(({ t }) => kind === "number" && Math.abs(t - time) <= (until - since) / 50);
 }
 
+/**
+ * The class with the colour of a relay's runs and limits. The line of the chart has the first colour.
+ * @param {Trace} trace
+ * @param {string} relay
+ */
+const runColour = ({ series }, relay) => "series-" + [2, 1, 3, 4, 5][Math.max(0, relaySeriesOf(series).findIndex(({ device }) => device === relay)) % 5];
+
+/**
+ * Shades the times in which a relay was on. A step in which it switched is shaded by its share, next to the run that it belongs to.
+ * @param {Trace} trace
+ * @param {TimeScale} scale
+ * @param {number} top
+ * @param {number} height
+ */
+const runShapes = (trace, { x }, top, height) => trace.runs?.map(({ series, steps }) => element("path.runs." + runColour(trace, series.device), {
+  d: steps.map(({ t, end_t, value }, index) => {
+    const length = (end_t - t) * value, start = steps[index + 1]?.value > value ? end_t - length : t;
+    // A run of a few seconds must be seen too.
+    return value ? `M${x(start)} ${top}H${Math.max(x(start + length), x(start) + 0.7)}v${height}H${x(start)}z` : "";
+  }).join(""),
+}));
+
+/**
+ * Each label stands on the side that its limit names, and is left out where it would cover another.
+ * @param {ChartLimit[]} limits
+ * @param {Trace} trace
+ * @param {TimeScale} scale
+ * @param {(value: number) => number} y
+ * @param {number} top
+ * @param {number} bottom
+ */
+function limitShapes(limits, trace, { left, right }, y, top, bottom) {
+  /** @type {number[]} */
+  const taken = [];
+  return limits.map(({ label, side, value, relay }) => {
+    const places = side.endsWith("below") ? [y(value) + 14, y(value) - 5] : [y(value) - 5, y(value) + 14];
+    const baseline = places.find(place => place > top && place < bottom + 4 && taken.every(other => Math.abs(other - place) > 12));
+    if (baseline) taken.push(baseline);
+    return element("g.limit." + (relay ? runColour(trace, relay) : "bad"), {}, element("path", { d: `M${left} ${y(value)}H${right}` }),
+      baseline && element("text", { x: left + 6, y: baseline }, label));
+  });
+}
+
 /** @param {Trace[]} members @param {Trace[]} all @param {TimeScale} scale @param {number} top @param {number} height @param {number | null} cursor */
 function panel(members, all, scale, top, height, cursor) {
   const [first] = members, isFlag = first.kind === "flag", { left, right, x } = scale;
   const isCounted = first.kind === "counter";
   const values = members.flatMap(trace => trace.steps.flatMap(step => isCounted ? [0, step.value] : [step.lowest ?? step.value, step.highest ?? step.value]));
-  const low = Math.min(...values), high = Math.max(...values);
-  // A distant limit would flatten the line. The legend names it all the same.
-  const limits = [...new Map(members.flatMap(trace => limitsOf(trace.series)).map(limit => [limit.label, limit.value]))]
-    .filter(([, value]) => !isFlag && !isCounted && value >= low - 1.5 * (high - low) && value <= high + 1.5 * (high - low));
-  const levels = limits.map(([, value]) => value);
-  const ticks = isFlag || !values.length ? [0, 1] : valueTicks(Math.min(low, ...levels), Math.max(high, ...levels), Math.max(3, height / 42));
+  const low = Math.min(...values), high = Math.max(...values), reach = 1.5 * (high - low);
+  // The distant limit of an alarm would flatten the line. The legend names it all the same.
+  const limits = isFlag || isCounted || !values.length ? [] : [...new Map(members.flatMap(trace => limitsOf(trace.series)).map(limit => [limit.label, limit])).values()]
+    .filter(({ value, relay }) => relay || value >= low - reach && value <= high + reach);
+  const levels = [low, high, ...limits.map(({ value }) => value)];
+  // The notable state of a flag is at the top.
+  const ticks = isFlag && !notableState(first.series) ? [1, 0]
+    : isFlag || !values.length ? [0, 1] : valueTicks(Math.min(...levels), Math.max(...levels), Math.max(4, height / 42));
   /** @param {number} value */
   const y = value => +(top + height - (value - ticks[0]) / (ticks[ticks.length - 1] - ticks[0]) * height).toFixed(1);
   const clip = { x: left, y: top - 6, width: right - left + 4, height: height + 12 };
-  const unit = first.unit ? ` (${first.unit})` : "";
-  const caption = isFlag ? titleOf(first.series) : [...new Set(members.map(trace => labelOf(trace.series)))].join(", ") + unit;
   return element("g", {},
-    element("text.caption", { x: 0, y: top - 12 }, caption),
     element("path.grid", { d: ticks.map(tick => `M${left} ${y(tick)}H${right}`).join("") + timeTicks(scale).map(({ time }) => `M${x(time)} ${top}v${height}`).join("") }),
     (isFlag || values.length > 0) && ticks.map(tick => {
       const text = isFlag ? valueText(first.series, tick > 0) : tickText(tick);
       return element("text.tick", { x: left - 6, y: y(tick) + 4, "text-anchor": "end", textLength: text.length > 6 && left - 6, lengthAdjust: "spacingAndGlyphs" }, text);
     }),
-    element("svg", { ...clip, viewBox: Object.values(clip).join(" ") }, members.map(trace => {
+    element("svg", { ...clip, viewBox: Object.values(clip).join(" ") }, runShapes(first, scale, top, height), members.map(trace => {
       const step = cursor == null ? undefined : stepAt(trace, cursor);
       return element(`g.series-${all.indexOf(trace)}`, {}, traceShapes(trace, scale, y),
         step && element("circle", { cx: x(trace.hasEdges ? Number(cursor) : placeOf(trace, step)), cy: y(step.value), r: 5 }));
     })),
-    limits.map(([label, value]) => element("g.limit", {}, element("path", { d: `M${left} ${y(value)}H${right}` }), element("text", { x: left + 6, y: y(value) + (y(value) < top + 10 ? 14 : -5) }, label))));
+    limitShapes(limits, first, scale, y, top, top + height));
 }
+
+/** @param {Trace[]} members Of one panel. */
+function captionOf(members) {
+  const [{ kind, series, unit }] = members;
+  return kind === "flag" ? titleOf(series) : [...new Set(members.map(trace => labelOf(trace.series)))].join(", ") + (unit ? ` (${unit})` : "");
+}
+
+/** @param {TimeScale} scale @param {number} bottom Of the last panel. */
+const timeAxis = (scale, bottom) => timeTicks(scale).filter(({ centre }) => scale.x(centre) < scale.right - 12)
+  .map(({ centre, label }) => element("text.tick", { x: scale.x(centre), y: bottom + 19, "text-anchor": "middle" }, label));
 
 /** @param {Trace[]} traces @param {TimeScale} scale @param {number} width @param {number | null} cursor @param {number[] | null} selection */
 function plot(traces, scale, width, cursor, selection) {
@@ -173,12 +225,10 @@ function plot(traces, scale, width, cursor, selection) {
   const shapes = [...panels.values()].map(members => {
     const top = bottom + CAPTION_HEIGHT + (bottom && 12), height = members[0].kind === "flag" ? 36 : fullHeight;
     bottom = top + height;
-    return panel(members, traces, scale, top, height, cursor);
+    return [element("text.caption", { x: 0, y: top - 12 }, captionOf(members)), panel(members, traces, scale, top, height, cursor)];
   });
   const [from, to] = selection?.map(scale.x).sort((one, other) => one - other) ?? [];
-  return element("svg", { viewBox: `0 0 ${width} ${bottom + AXIS_HEIGHT}`, "aria-hidden": "true" }, shapes,
-    timeTicks(scale).filter(({ centre }) => scale.x(centre) < width - 18)
-      .map(({ centre, label }) => element("text.tick", { x: scale.x(centre), y: bottom + 19, "text-anchor": "middle" }, label)),
+  return element("svg", { viewBox: `0 0 ${width} ${bottom + AXIS_HEIGHT}`, "aria-hidden": "true" }, shapes, timeAxis(scale, bottom),
     cursor != null && element("path.cursor", { d: `M${scale.x(cursor)} ${CAPTION_HEIGHT}V${bottom}` }),
     selection && element("rect.selection", { x: from, y: CAPTION_HEIGHT, width: to - from, height: bottom - CAPTION_HEIGHT }));
 }

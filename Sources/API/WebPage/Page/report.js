@@ -5,9 +5,11 @@ const monthlyReport = new Resource("the report", HOUR, path => getJSON(path, pat
 
 /** @param {API.ReportTable} table */
 function reportTable({ title, columns, rows, total, plain_title: plainTitle = title, plain_columns: plainColumns = columns, shown = [...columns.keys()] }) {
+  // The readings that explain a meter's use precede it, except on a phone, where they would push it off the screen.
+  const order = title === "Meters" && isNarrow() ? [...shown].sort((one, other) => one - other) : shown;
   const classes = columns.map((_, column) => rows.some(cells => typeof cells[column] === "string") ? "words" : "");
   /** @param {API.ReportTable["total"]} cells @param {string} tag */
-  const row = (cells, tag) => element("tr", {}, shown.map(column =>
+  const row = (cells, tag) => element("tr", {}, order.map(column =>
     element(`${tag}.${classes[column]}`, {}, cells[column]?.toLocaleString() ?? "–")));
   return element("section", {}, heading(plainTitle), !rows.length ? note("None.")
     : element("div.wide-table", { tabindex: 0, role: "group", "aria-label": plainTitle },

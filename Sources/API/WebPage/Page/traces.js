@@ -12,6 +12,7 @@
  * @property {string | null} [every] The length of a counter's bars.
  * @property {boolean} [hasEdges] Each step is one reading of a flag, which holds until the next.
  * @property {Reading[]} [texts]
+ * @property {Trace[]} [runs] The states of the relays that controls switch by this series.
  */
 /** @typedef {Partial<Omit<API.ChartTrace, "kind">> & TraceDetails} Trace */
 
@@ -79,7 +80,20 @@ function tariffsOf(reading) {
 }
 
 /**
- * As `readTotals`, but each reading gets the sum of its meter's tariffs. That is unknown if the total of one is.
+ * The use of a meter in all its tariffs. It is unknown if that of one is, except for a tariff without a reading since the range began:
+ * a meter that sends only changes is silent about the tariff that does not apply.
+ * @param {Reading[]} tariffs
+ * @param {({total?: number | null, after_gap?: boolean} | undefined)[]} parts The trace of each tariff.
+ * @param {number} since
+ */
+function sumOfTariffs(tariffs, parts, since) {
+  const counting = parts.filter((part, index) => part?.total != null || tariffs[index].t >= since);
+  const isKnown = counting.length > 0 && counting.every(part => part?.total != null);
+  return { total: isKnown ? counting.reduce((sum, part) => sum + Number(part?.total), 0) : null, after_gap: parts.some(part => part?.after_gap) };
+}
+
+/**
+ * As `readTotals`, but each reading gets the sum of its meter's tariffs.
  * @param {Resource<API.Chart>} resource
  * @param {Reading[]} readings
  * @param {Span} range
@@ -87,15 +101,10 @@ function tariffsOf(reading) {
  */
 function readMeterTotals(resource, readings, range) {
   const totals = readTotals(resource, [...new Set(readings.flatMap(tariffsOf))], range);
-  if (!totals) return null;
-  const sums = new Map(totals);
-  for (const [reading, trace] of totals) {
-    const parts = tariffsOf(reading).map(tariff => totals.get(tariff));
-    if (parts.length === 1) continue;
-    const total = parts.every(part => part?.total != null) ? parts.reduce((sum, part) => sum + Number(part?.total), 0) : null;
-    sums.set(reading, { ...trace, total, after_gap: parts.some(part => part?.after_gap) });
-  }
-  return sums;
+  return totals && new Map([...totals].map(([reading, trace]) => {
+    const tariffs = tariffsOf(reading);
+    return [reading, tariffs.length > 1 ? { ...trace, ...sumOfTariffs(tariffs, tariffs.map(tariff => totals.get(tariff)), range.since) } : trace];
+  }));
 }
 
 /**
@@ -152,12 +161,51 @@ async function loadTrace(series, range) {
 const watches = (alarm, series) => globMatches(alarm.series, series) && !alarm.except.some(pattern => globMatches(pattern, series));
 
 /**
- * The limits of the alarms that watch a series, in the unit of its chart. Those for a change, a sum or a time are not on its scale.
+ * The seconds that a flag has spent in its notable state. The gateway totals only the time in which it was true.
+ * @param {Trace} trace
+ */
+function notableTime({ series, steps, total, since, until }) {
+  if (notableState(series)) return total ?? 0;
+  return steps.reduce((sum, { t, end_t, value }) => sum + (1 - value) * Math.max(0, Math.min(end_t, until, now()) - Math.max(t, since)), 0) / SECOND;
+}
+
+/** @param {Series} series */
+const controlsFollowing = series => rules.read()?.controls.filter(control => findReading(control.series ?? "") === latestOf(series) && control.series) ?? [];
+
+/**
+ * The series with the states of the relays that a series switches.
  * @param {Series} series
+ * @returns {Series[]}
+ */
+const relaySeriesOf = series => [...new Set(controlsFollowing(series).flatMap(control => control.devices))]
+  .map(device => ({ device, metric: "switched", gateway: "" }));
+
+/** @typedef {{label: string, side: string, value: number, relay?: string}} ChartLimit Only the limit of a control has a relay. */
+
+/**
+ * The limits of the controls and alarms on a number, in the unit of its chart. Those for a change, a sum or a time are not on its scale.
+ * @param {Series} series
+ * @returns {ChartLimit[]}
  */
 function limitsOf(series) {
-  const watching = rules.read()?.alarms.filter(rule => [null, "mean", "min", "max", "average"].includes(rule.aggregate) && watches(rule, series)) ?? [];
   const factor = meaningOf(series)?.display_factor ?? 1;
-  return watching.flatMap(({ name, below, above }) => Object.entries({ below, above })
-    .flatMap(([side, limit]) => limit == null ? [] : [{ label: `${plainRule(name)}: ${side} ${number(limit * factor)}`, value: limit * factor }]));
+  /** @param {string} words @param {string} side @param {number | null} limit @param {string} [relay] */
+  const line = (words, side, limit, relay) => limit == null ? [] : [{ label: `${words} ${number(limit * factor)}`, side, value: limit * factor, relay }];
+  return [
+    ...controlsFollowing(series).flatMap(({ limits, devices: [relay] }) => limits.flatMap(limit => line(LIMIT_WORDS[limit.name] ?? "", limit.name, limitValue(limit), relay))),
+    ...alarmsOn(series).flatMap(({ name, below, above }) => Object.entries({ below, above }).flatMap(([side, limit]) => line(`${plainRule(name)}: ${side}`, side, limit))),
+  ];
+}
+
+/** @param {Series} series */
+const alarmsOn = series => rules.read()?.alarms.filter(rule => [null, "mean", "min", "max", "average"].includes(rule.aggregate) && watches(rule, series)) ?? [];
+
+/**
+ * The word of the state of a flag that raises an alarm, also if that is written with a limit. Empty if the alarm does not name a state.
+ * @param {AlarmRule} alarm
+ * @param {{device: string, metric: string}} series
+ */
+function alarmingState({ is, below, above }, series) {
+  const state = stateBeyond("below", below) ?? stateBeyond("above", above);
+  return is ?? (state == null ? "" : valueText(series, state).toLowerCase());
 }

@@ -17,10 +17,19 @@ const ICONS = {
   plus: "M12 5v14M5 12h14",
   minus: "M5 12h14",
   close: "M6 6l12 12M18 6L6 18",
+  thermometer: "M10 14V5a2 2 0 0 1 4 0v9a4 4 0 1 1-4 0",
+  drop: "M12 3l5 8a6 6 0 1 1-10 0z",
+  bolt: "M13 3L5 14h6v7l8-11h-6z",
+  door: "M6 21V3h12v18M3 21h18M14 12v1",
+  power: "M12 3v9M7 6a8 8 0 1 0 10 0",
+  gauge: "M5 19a9 9 0 1 1 14 0M12 14l4-5",
 };
 
 /** @typedef {keyof typeof ICONS} Icon */
 /** @typedef {"good" | "warn" | "bad" | "dim"} Tone */
+
+/** A phone in portrait, as in the style sheets. */
+const isNarrow = () => innerWidth <= 640;
 
 /** @param {Icon} name */
 const icon = name => element("svg.icon", { viewBox: "0 0 24 24", "aria-hidden": "true" }, element("path", { d: ICONS[name] }));
