@@ -69,6 +69,10 @@ package struct Catalogue: Sendable {
         )
     }
 
+    package func states(of series: Series, on board: String?) -> StateNames {
+        StateNames(of: series.metric, declared: traits(of: series, on: board).states)
+    }
+
     /// What people call a device. A successor keeps the name until it gets its own.
     package func name(of device: DeviceID) -> String? {
         ([device] + retirements.predecessors(of: device)).lazy.compactMap { names[$0]?.device }.first

@@ -26,6 +26,8 @@ package struct SeriesMeaning: Hashable, Sendable {
     package let isDaily: Bool
     /// `false` if only the name suggests the role.
     let isRoleDeclared: Bool
+    /// `nil` leaves the names of its states to its metric.
+    package let declaredStates: StateNames?
 
     /// A door may stay closed for weeks. After more than a month, its sensor is more likely dead.
     package static let longestHoldOfChanges = Duration.seconds(35 * 86_400)
@@ -51,6 +53,7 @@ package struct SeriesMeaning: Hashable, Sendable {
         isZeroReset = kind == .netCounter && declared.isZeroReset == true
         isKindDeclared = declared.kind != nil
         isRoleDeclared = declared.role != nil
+        declaredStates = declared.states
         isHoldDeclared = declared.longestHold != nil || declared.isSentOnChange == true
     }
 

@@ -62,6 +62,7 @@ package struct SeriesTraits: Hashable, Sendable {
     package var reportInterval: Duration?
     /// `true` if zigbee2mqtt forwards its values.
     package var isBehindBridge: Bool?
+    package var states: StateNames?
 
     package static let nameBytes = 128
 
@@ -92,6 +93,7 @@ package struct SeriesTraits: Hashable, Sendable {
         traits.habit = habit ?? weaker.habit
         traits.reportInterval = reportInterval ?? weaker.reportInterval
         traits.isBehindBridge = isBehindBridge ?? weaker.isBehindBridge
+        traits.states = states ?? weaker.states
         return traits
     }
 
@@ -105,6 +107,7 @@ package struct SeriesTraits: Hashable, Sendable {
             "rollover": rollover.map { "\($0)" }, "on_change": isSentOnChange.map { "\($0)" },
             "habit": habit?.rawValue, "zero_is_reset": isZeroReset.map { "\($0)" },
             "reports": reportInterval.map { "\($0.components.seconds)" }, "bridged": isBehindBridge.map { "\($0)" },
+            "states": states?.words.joined(separator: "/"),
         ]
         return members.compactMap { key, value in value.map { "\(key)=\($0)" } }
     }
@@ -125,6 +128,7 @@ package struct SeriesTraits: Hashable, Sendable {
         isZeroReset = members["zero_is_reset"].flatMap { Bool($0) }
         habit = members["habit"].flatMap(SeriesHabit.init)
         isBehindBridge = members["bridged"].flatMap { Bool($0) }
+        states = members["states"].flatMap { StateNames($0.split(separator: "/").map(String.init)) }
         reportInterval = members["reports"].flatMap { UInt32($0) }.map { .seconds($0) }
     }
 }

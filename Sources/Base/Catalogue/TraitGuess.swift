@@ -115,6 +115,7 @@ struct TraitGuess {
         if has("apparent", "reactive", "factor", "external", "setpoint", "calibration") { return .other }
         let isMain =
             has("moisture", "temperature", "humidity", "level", "leak", "contact", "smoke", "occupancy")
+            || has("temp") && quantity == "temperature"
             || last.hasSuffix("power") || last == "output" || ["power_import", "power_export"].contains(metric)
         return isMain ? .main : .other
     }

@@ -30,6 +30,8 @@ struct Elements {
     var fingerprints: [ElementName: String] = [:]
     /// The place of `listen` in `[api]`, which only `covey.toml` has.
     var apiPosition = TextPosition.local
+    /// `false` for those of one file if the gateway may have another.
+    var isComplete: Bool = true
 }
 
 extension Elements {
@@ -51,6 +53,7 @@ extension Elements {
 
     init(_ document: DocumentReader, gateway: String, storage: StorageConfiguration) {
         document.resolve(Self.aliases)
+        isComplete = document.otherNames == nil
         site = document.optionalSection(
             "site", inSite: true,
             "Combines the gateways of a cluster into a site for high availability: one live gateway does each task, and another takes over if it fails. A site file implies this section."
@@ -85,7 +88,7 @@ extension Elements {
         }
         alarms = document.sections(
             "alarm", limit: Self.ruleLimit, inSite: true,
-            "An alarm begins when a value crosses a limit or a series stops reporting. It needs at least one of `above`, `below` and `silent`. Each matching series has its own alarm."
+            "An alarm begins when a value crosses a limit or enters a state, or a series stops reporting. It needs at least one of `above`, `below`, `is` and `silent`. Each matching series has its own alarm."
         ) { [notifiers] in
             AlarmRule($0, notifiers: notifiers.map(\.value))
         }
@@ -139,6 +142,7 @@ extension GatewayConfiguration {
             uploads: elements.uploads, cluster: cluster, hasDerivedSeries: !elements.derived.isEmpty
         ).run()
         ContactChecks(findings: findings).run(elements)
+        StateChecks(findings: findings, elements: elements, hasPeers: cluster != nil).run()
         TopicChecks(findings: findings, configuration: self).run(elements)
         BackendChecks(findings: findings, configuration: self).run(elements)
         SiteChecks(findings: findings, configuration: self).run(elements)

@@ -46,6 +46,7 @@ package struct RelaysDocument: Document {
         package var rule = ""
         package var series = ""
         package var value: Double?
+        package var state: String?
         package var unit: String?
         package var time = UnixTime(0)
 
@@ -55,6 +56,7 @@ package struct RelaysDocument: Document {
             member("rule", &rule)
             member("series", &series)
             member("value", &value)
+            member.ifPresent("state", &state, "The name of the state, if the value is not a number")
             member("unit", &unit)
             member("t", &time, "When the value was last known to hold")
         }

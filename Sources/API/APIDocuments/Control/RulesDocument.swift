@@ -7,6 +7,7 @@ package struct RulesDocument: Document {
         package var series = ""
         package var above: Double?
         package var below: Double?
+        package var state: String?
         package var except: [String] = []
         package var silence: Int?
         package var aggregate: String?
@@ -20,6 +21,7 @@ package struct RulesDocument: Document {
             member("series", &series)
             member("above", &above)
             member("below", &below)
+            member.ifPresent("is", &state, "The state that begins it, in place of limits")
             member("except", &except)
             member("silent_s", &silence)
             member("aggregate", &aggregate)
@@ -36,6 +38,7 @@ package struct RulesDocument: Document {
         package var isScheduled = false
         package var common = Common()
         package var limits: [Limit] = []
+        package var state: String?
 
         package init() {}
 
@@ -47,6 +50,7 @@ package struct RulesDocument: Document {
             member("scheduled", &isScheduled)
             common.declare(&member)
             member("limits", &limits)
+            member.ifPresent("on_when", &state, "The state in which its relay is on, in place of limits")
         }
     }
 

@@ -40,6 +40,7 @@ extension AlarmRule: AdjustableRule {
 
     package var numbers: [String: Double] {
         get {
+            guard state == nil else { return [:] }
             var numbers: [String: Double] = [:]
             if aboveKey == nil { numbers["above"] = above }
             if belowKey == nil { numbers["below"] = below }
@@ -66,11 +67,11 @@ extension ControlRule: AdjustableRule {
 
     package var numbers: [String: Double] {
         get {
-            guard let limits else { return [:] }
+            guard let limits, limits.state == nil else { return [:] }
             return [limits.onKey: limits.on.number, limits.offKey: limits.off.number].compactMapValues(\.self)
         }
         set {
-            guard let old = limits else { return }
+            guard let old = limits, old.state == nil else { return }
             limits = Limits(
                 on: newValue[old.onKey].map(Threshold.number) ?? old.on,
                 off: newValue[old.offKey].map(Threshold.number) ?? old.off, raisesValue: old.raisesValue)

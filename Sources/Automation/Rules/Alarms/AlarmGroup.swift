@@ -43,7 +43,11 @@ struct AlarmGroup: Sendable {
             let key: AlarmKey = key(of: source, step)
             guard step.rules.exists(source) || !key.isCommon && key.owner != step.name, places[key.subject] == nil
             else { continue }
+            let states: StateNames = step.rules.states(of: source)
+            // Where the values have got another meaning, the alarm begins anew with the current one.
+            guard old.rule.state == rule.state, rule.state == nil || states == alarm.evidence.states else { continue }
             alarm.evidence.source = source
+            alarm.evidence.states = states
             alarm.evidence.followCorrections(step)
             if old.rule != rule { alarm.evidence.adapt(to: rule, from: old.rule, values, now: step.now) }
             add(Alarm(key, ruleName: rule.name, evidence: alarm.evidence, step.rules))

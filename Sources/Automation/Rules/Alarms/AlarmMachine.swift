@@ -151,7 +151,7 @@ struct AlarmMachine: Sendable {
         }
         let rule: AlarmRule = groups[index].rule
         let key: AlarmKey = groups[index].key(of: source, step)
-        var evidence = AlarmEvidence(source, now: step.now)
+        var evidence = AlarmEvidence(source, states: step.rules.states(of: source), now: step.now)
         evidence.resume(savedTimers.remove(of: subject, duty: key.duty), by: rule)
         return groups[index].add(Alarm(key, ruleName: rule.name, evidence: evidence, step.rules))
     }

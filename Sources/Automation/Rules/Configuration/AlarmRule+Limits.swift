@@ -38,7 +38,12 @@ extension AlarmRule {
     }
 
     /// Describes a value for a notification, such as `is 1.5 °C, below 2`.
-    func detail(of value: (number: Double, unit: String?)?, isBeyond: Bool, isPast: Bool = false) -> String {
+    ///
+    /// - Parameter word: The name of the value's state, which needs no limit beside it.
+    func detail(of value: (number: Double, unit: String?)?, word: String?, isBeyond: Bool, isPast: Bool = false)
+        -> String
+    {
+        if let word { return "\(isPast ? "was" : "is") \(word)" }
         guard let (number, unit) = value else { return "sends again" }
         let amount = Self.text(of: number) + (unit.map { " " + $0 } ?? "")
         let state =
@@ -91,12 +96,14 @@ extension AlarmRule {
 
     /// `true` if both look for the same trouble.
     func isRenamed(to other: AlarmRule) -> Bool {
-        series == other.series && above == other.above && below == other.below && when == other.when
+        series == other.series && above == other.above && below == other.below && state == other.state
+            && when == other.when
     }
 
     /// The limit that is nearest to a value.
     func limit(near value: Double) -> Double? {
-        [above, below].compactMap(\.self).min { abs($0 - value) < abs($1 - value) }
+        guard state == nil else { return nil }
+        return [above, below].compactMap(\.self).min { abs($0 - value) < abs($1 - value) }
     }
 
     static func text(of number: Double) -> String {

@@ -40,6 +40,8 @@ package struct AlarmRule: AgeLimited, Hashable, Sendable {
     package var severity = Severity.warning
     package var above: Double?
     package var below: Double?
+    /// The name of the state in which the alarm is active; `nil` if it has limits.
+    package private(set) var state: String?
     /// The `BUCKET/KEY` from which ``above`` is read; likewise ``below``.
     package var aboveKey: String?
     package var belowKey: String?
@@ -78,6 +80,12 @@ package struct AlarmRule: AgeLimited, Hashable, Sendable {
     package init(name: String, series: String) {
         self.name = name
         self.series = Glob(series)
+    }
+
+    /// Makes the alarm watch for a state, in place of limits.
+    package mutating func watch(state: String) {
+        self.state = state
+        above = Scale.betweenStates
     }
 
     package var hasConditions: Bool { !when.isEmpty || !unless.isEmpty || schedule != nil }

@@ -1,4 +1,6 @@
-/// A condition of a relay or an alarm, such as `well/level > 20`, `door/level == off` or `well/level > limits/low`.
+import Catalogue
+
+/// A condition of a relay or an alarm, such as `well/level > 20`, `door/contact == closed` or `well/level > limits/low`.
 package struct Comparison: Hashable, Sendable, CustomStringConvertible {
     package struct SyntaxError: Error {
         /// The number of characters before the fault.
@@ -21,6 +23,8 @@ package struct Comparison: Hashable, Sendable, CustomStringConvertible {
     /// `DEVICE/METRIC`.
     package let series: String
     package let threshold: Threshold
+    /// The name of the state that the series is compared with; `nil` for a number.
+    package let state: String?
     package let description: String
     private let sign: Operator
 
@@ -42,10 +46,13 @@ package struct Comparison: Hashable, Sendable, CustomStringConvertible {
         guard left.contains("/"), left.first != "/", left.last != "/", !left.contains("*") else {
             throw fault(at: left.startIndex, "it must begin with a series as DEVICE/METRIC, without patterns")
         }
-        guard let threshold = Self.threshold(right) else {
-            throw fault(at: right.startIndex, "it must end with a number without a unit, on, off, or BUCKET/KEY")
+        let word: String = right.lowercased()
+        let isWord: Bool = StateNames.isValid(name: word) && Double(word) == nil
+        state = isWord && Self.flags[word[...]] == nil ? word : nil
+        guard let threshold: Threshold = state == nil ? Self.threshold(right) : .number(1) else {
+            throw fault(at: right.startIndex, "it must end with a number without a unit, a state, or BUCKET/KEY")
         }
-        if Self.flags[right.lowercased()[...]] != nil, sign != .equal, sign != .unequal {
+        if isWord, sign != .equal, sign != .unequal {
             throw fault(at: signs.startIndex, "\(right) needs == or !=")
         }
         self.sign = sign

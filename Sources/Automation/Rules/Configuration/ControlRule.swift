@@ -8,11 +8,21 @@ package struct ControlRule: AgeLimited, Hashable, Sendable {
         package let off: Threshold
         /// `true` for heating and filling: on below one limit, and off above the other.
         package let raisesValue: Bool
+        /// The name of the state in which the relay is on; `nil` if the control has limits of its own.
+        package let state: String?
 
         package init(on: Threshold, off: Threshold, raisesValue: Bool) {
             self.on = on
             self.off = off
             self.raisesValue = raisesValue
+            state = nil
+        }
+
+        package init(onWhen state: String) {
+            on = .number(Scale.betweenStates)
+            off = on
+            raisesValue = false
+            self.state = state
         }
 
         /// The keys of the two limits in the configuration.
@@ -48,6 +58,9 @@ package struct ControlRule: AgeLimited, Hashable, Sendable {
     /// raises the alarm also starts a run. A limit in a bucket is assumed to fit.
     package func mayBeSatisfied(during alarm: AlarmRule) -> Bool {
         guard let limits else { return false }
+        if limits.state != nil || alarm.state != nil {
+            return alarm.series.pattern != series || alarm.state != limits.state
+        }
         guard alarm.series.pattern == series, (limits.raisesValue ? alarm.above : alarm.below) == nil else {
             return true
         }

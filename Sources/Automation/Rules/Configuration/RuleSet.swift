@@ -99,6 +99,8 @@ package struct RuleSet: Sendable {
 
     func traits(of source: SiteSeries) -> SeriesTraits { catalogue.traits(of: source.series, on: source.board) }
 
+    func states(of source: SiteSeries) -> StateNames { catalogue.states(of: source.series, on: source.board) }
+
     func meaning(of source: SiteSeries) -> SeriesMeaning {
         catalogue.meaning(of: source.series, on: source.board).meaning
     }

@@ -164,13 +164,13 @@ extension RuleEngine {
         let controls = named.flatMap { rule, series in
             let all = series.map { values[$0].compactMap(\.current) } ?? []
             let own = all.filter { $0.source.board == gateway }
-            return (own.isEmpty ? all : own).map { RelayInput(rule, $0, at: timestamp) }
+            return (own.isEmpty ? all : own).map { RelayInput(rule, $0, states: rules.states(of: $0.source), at: timestamp) }
         }
         let alarms = facts.index.alarms.compactMap { _, alarm -> RelayInput? in
             guard let demand = alarm.demand, demand.device == device, [nil, gateway].contains(demand.board),
                 let newest = alarm.source.flatMap({ values[$0]?.newest })
             else { return nil }
-            return RelayInput(demand.source, newest, at: timestamp)
+            return RelayInput(demand.source, newest, states: rules.states(of: newest.source), at: timestamp)
         }
         return Array((controls + alarms).prefix(RelayInput.limit))
     }

@@ -12,18 +12,23 @@ extension Diagnosis {
         }
     }
 
-    /// Returns a problem for each of these alarms that gets only words, such as `offline`. Other rules can use those as
-    /// states, so the sensor has not failed.
+    /// Returns a problem for each of these alarms that gets only words, such as `offline`, or values that lack its
+    /// state. Other rules can use those, so the sensor has not failed.
     func alarmsWithoutNumbers(among armed: [AlarmRule]) -> [RuleProblem] {
         guard !armed.isEmpty else { return [] }
-        let words: [Observation] = values.all { $0.health.loss == nil && $0.current?.number == nil }
+        let namesStates: Bool = armed.contains { $0.state != nil }
+        let words: [Observation] = values.all { $0.health.loss == nil && (namesStates || $0.current?.number == nil) }
             .compactMap(\.current)
         return armed.compactMap { rule -> RuleProblem? in
-            let unusable: [Series] = words.filter { watches(rule, $0.source) && rule.number(of: $0.value) == nil }
-                .map(\.series)
+            let unusable: [Series] = words.filter {
+                watches(rule, $0.source) && rule.number(of: $0.value, states: values.states(of: $0.source)) == nil
+            }.map(\.series)
             guard let first: Series = unusable.first else { return nil }
             let hasOtherSeries: Bool = values.hasValues { rule.matches($0) && !unusable.contains($0) }
-            return hasOtherSeries ? nil : RuleProblem(rule.name, .alarmLacksNumber(series: first.description))
+            guard !hasOtherSeries else { return nil }
+            let problem: InputProblem? = rule.state.map { .unknownState(series: first.description, name: $0) }
+            return RuleProblem(
+                rule.name, problem.map { .alarmLacksLimit($0) } ?? .alarmLacksNumber(series: first.description))
         }
     }
 

@@ -7,6 +7,8 @@ enum InputProblem: Equatable, Sendable {
     /// The last value is older than the rule's `max_age`.
     case silent(series: String, maximumAge: Duration)
     case noUsableValue(series: String)
+    /// The rule names a state that the series does not have.
+    case unknownState(series: String, name: String)
     /// The value is sent on change, and a change may have been missed.
     case mayHaveChanged(series: String)
     /// Several boards have a series of that name.
@@ -29,6 +31,7 @@ enum InputProblem: Equatable, Sendable {
         case .notSeenYet(let series): "\(series) has not been seen yet"
         case .silent(let series, let maximumAge): "\(series) is silent for \(maximumAge.text)"
         case .noUsableValue(let series): "\(series) has no usable value"
+        case .unknownState(let series, let name): "\(series) has no state called \(name)"
         case .mayHaveChanged(let series): "\(series) may have changed unheard, and must report again"
         case .ambiguous(let series): "several boards have \(series)"
         case .mayBeAsleep(let series): "\(series) is offline; set `sleeps = true` if that sensor sleeps"

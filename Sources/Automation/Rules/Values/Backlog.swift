@@ -1,3 +1,4 @@
+import Catalogue
 import Model
 
 /// Keeps readings that are not current away from the alarms, and reports what they would have raised as history. Pure.
@@ -18,7 +19,7 @@ struct Backlog: Sendable {
         var isBeyond = false
         /// The number of violations since the last report.
         var count = 0
-        var last: AlarmChange.Measurement?
+        var last: (measurement: AlarmChange.Measurement, word: String?)?
     }
 
     private struct Track: Sendable {
@@ -32,13 +33,15 @@ struct Backlog: Sendable {
     }
 
     private var rules: [AlarmRule] = []
+    private var states: @Sendable (Series) -> StateNames = { _ in .plain }
     private var shortestAge = Duration.zero
     private var tracks: [Track] = []
     private var places: [Series: Int] = [:]
 
     var hasOpenBurst: Bool { tracks.contains { $0.heardAt != nil } }
 
-    mutating func setRules(_ new: [AlarmRule]) {
+    mutating func setRules(_ new: [AlarmRule], states: @escaping @Sendable (Series) -> StateNames) {
+        self.states = states
         guard new != rules else { return }
         rules = new
         shortestAge = new.map(\.maximumAge).min() ?? .zero
@@ -91,11 +94,10 @@ struct Backlog: Sendable {
                 let entry = tracks[place].episodes[index]
                 tracks[place].episodes[index].count = 0
                 // The alarm itself tells of a violation that lasts.
-                let lasts =
-                    entry.isBeyond
-                    && present.flatMap(entry.rule.number).map { entry.rule.isViolated(by: $0, isActive: true) } ?? false
-                guard entry.count > (lasts ? 1 : 0), let last = entry.last else { continue }
-                let detail = entry.rule.detail(of: (last.value, last.unit), isBeyond: true, isPast: true)
+                let number: Double? = present.flatMap { entry.rule.number(of: $0, states: states(tracks[place].series)) }
+                let lasts = entry.isBeyond && number.map { entry.rule.isViolated(by: $0, isActive: true) } ?? false
+                guard entry.count > (lasts ? 1 : 0), let (last, word) = entry.last else { continue }
+                let detail = entry.rule.detail(of: (last.value, last.unit), word: word, isBeyond: true, isPast: true)
                 history.append(
                     AlarmChange(
                         rule: entry.rule, series: tracks[place].series.description, isActive: true,
@@ -129,7 +131,7 @@ struct Backlog: Sendable {
             var entry = tracks[place].episodes[index]
             defer { tracks[place].episodes[index] = entry }
             let rule = entry.rule
-            guard let number = rule.number(of: reading.value),
+            guard let number = rule.number(of: reading.value, states: states(reading.series)),
                 let value = rule.window.map({ entry.window.add(number, at: reading.time, length: $0, rule.aggregate) })
                     ?? number
             else { continue }
@@ -143,7 +145,9 @@ struct Backlog: Sendable {
             guard !entry.isBeyond, reading.time - since >= rule.hold else { continue }
             entry.isBeyond = true
             entry.count += 1
-            entry.last = AlarmChange.Measurement(value: value, unit: reading.series.unit, time: reading.time)
+            let word: String? = rule.word(for: reading.value, states: states(reading.series))
+            let measured: Double = word == nil ? value : reading.value.number(comparedWith: []) ?? value
+            entry.last = (AlarmChange.Measurement(value: measured, unit: reading.series.unit, time: reading.time), word)
         }
     }
 }

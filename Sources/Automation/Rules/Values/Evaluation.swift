@@ -43,8 +43,9 @@ struct Evaluation: Sendable {
                 if let problem = comparison.threshold.problem(in: step.setpoints) { addUnknown(comparison, problem) }
                 continue
             }
+            let scale: Scale = comparison.scale(limit: limit)
             let input = Input(
-                comparison.series, limits: [limit], declaredAge: declaredAge, for: relay, foundOnAt: foundOnAt, values,
+                comparison.series, scale: scale, declaredAge: declaredAge, for: relay, foundOnAt: foundOnAt, values,
                 step)
             if isRunning, input.grace?.permits({ comparison.holds($0, against: limit) }) == true {
                 usesKeptValue = true
@@ -63,8 +64,8 @@ struct Evaluation: Sendable {
             case .value(let value, let time):
                 oldest = min(oldest ?? time, time)
                 if !comparison.holds(value, against: limit) { failed = failed ?? comparison }
-                let later = values[comparison.series].filter { $0.current?.time == time }.compactMap {
-                    $0.newest?.comparedValue?.number(comparedWith: [limit])
+                let later = values[comparison.series].filter { $0.current?.time == time }.compactMap(\.newest).compactMap { newest in
+                    newest.comparedValue.flatMap { scale.number(of: $0, states: values.states(of: newest.source)) }
                 }
                 if later.contains(where: { !comparison.holds($0, against: limit) }) { doubted = doubted ?? comparison }
             }

@@ -1,3 +1,4 @@
+import Catalogue
 import Model
 
 /// What a rule can use of one series.
@@ -27,11 +28,10 @@ struct Input {
 
     /// - Parameters:
     ///   - series: `DEVICE/METRIC`.
-    ///   - limits: The limits with which the rule compares the value.
     ///   - relay: The relay that depends on the value. An output of a board prefers the sensors of that board.
     ///   - foundOnAt: See ``RelayKnowledge/foundOnAt(now:)``.
     init(
-        _ series: String, limits: [Double], declaredAge: Duration?, for relay: Relay?, foundOnAt: Duration? = nil,
+        _ series: String, scale: Scale, declaredAge: Duration?, for relay: Relay?, foundOnAt: Duration? = nil,
         _ values: CurrentValues, _ step: Step
     ) {
         let maximumAge: Duration = values.maximumAge(of: series, declared: declaredAge)
@@ -55,21 +55,27 @@ struct Input {
             content = .unusable(.noNetwork)
             return
         }
+        func number(of value: Value) -> Double? {
+            let source: SiteSeries? = entry?.newest?.source ?? SiteSeries(description: series, board: nil)
+            return scale.number(of: value, states: source.map(values.states) ?? .plain)
+        }
         if entry?.current != nil { content = .unusable(.noUsableValue(series: series)) }
         switch values.state(of: entry, maximumAge: maximumAge, relayFoundAt: foundOnAt, now: step.now) {
         case .current(let value):
-            if let number = value.comparedValue?.number(comparedWith: limits) {
+            if let number: Double = value.comparedValue.flatMap(number(of:)) {
                 content = .value(number, time: value.time)
+            } else if case .state(let name) = scale {
+                content = .unusable(.unknownState(series: series, name: name))
             }
         case .old: content = .unusable(.silent(series: series, maximumAge: maximumAge))
         case .checking: grace = .wait
         case .uncertain(let value):
-            grace = value.number(comparedWith: limits).map(Grace.uncertain)
+            grace = number(of: value).map(Grace.uncertain)
             if grace != nil { content = .unusable(.mayHaveChanged(series: series)) }
         case .none, .failed: break
         }
         if foundOnAt != nil, let value: Value = values.inheritedValue(of: series, since: step.now - maximumAge) {
-            grace = value.number(comparedWith: limits).map(Grace.uncertain)
+            grace = number(of: value).map(Grace.uncertain)
         }
     }
 }

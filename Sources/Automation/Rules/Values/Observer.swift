@@ -23,7 +23,9 @@ struct Observer: Sendable {
         recallsUntil = now + Self.recallTime
     }
 
-    mutating func setLimits(_ rules: RuleSet) { backlog.setRules(rules.alarms.map(\.rule)) }
+    mutating func setLimits(_ rules: RuleSet) {
+        backlog.setRules(rules.alarms.map(\.rule)) { rules.states(of: SiteSeries($0)) }
+    }
 
     var hasOpenBurst: Bool { backlog.hasOpenBurst || !queued.isEmpty }
 

@@ -40,6 +40,8 @@ package struct DeviceOutline: Sendable {
             role = meaning.role
         }
 
+        package var states: StateNames { StateNames(of: metric, declared: meaning.declaredStates) }
+
         /// No guess from the device's other metrics may demote it.
         fileprivate var isDeclaredMain: Bool { meaning.isRoleDeclared && meaning.role == .main }
         fileprivate var isCounter: Bool { type == .number && meaning.kind.isCounter && role != .diagnostic }

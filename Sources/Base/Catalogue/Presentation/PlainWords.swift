@@ -15,26 +15,12 @@ package enum PlainWords {
         POWER=State
         """)
 
-    /// For false and true, by the last word of a metric. The contact of zigbee2mqtt is true while the magnet is near.
-    private static let flags = table(
-        """
-        state=Off/On;level=Off/On;power=Off/On;output=Off/On;switched=Off/On;relay=Off/On;\
-        running=Off/On;contact=Open/Closed;\
-        open=Closed/Open;water_leak=Dry/Wet;occupancy=Nobody/Detected;online=Offline/Online;availability=Offline/Online
-        """)
-
     /// wmbusmeters ends its names with their units.
     private static let unitEndings = table("c=°C;m3=m³;m3h=m³/h;kwh=kWh;kw=kW;v=V;dbm=dBm;rh=%;bar=bar;gj=GJ")
 
     private static func table(_ text: String) -> [Substring: String] {
         let pairs = text.split(separator: ";").map { $0.split(separator: "=") }
         return Dictionary(uniqueKeysWithValues: pairs.map { ($0[0], String($0[1])) })
-    }
-
-    /// The words for `false` and `true`.
-    package static func states(of metric: String) -> [String] {
-        let last = metric.lowercased().split(separator: ".").last { Int($0) == nil } ?? ""
-        return (flags[last.prefix { !$0.isNumber }] ?? "No/Yes").split(separator: "/").map(String.init)
     }
 
     /// `em:0.a_act_power` of a Shelly is "Power A", and `DS18B20-2.Temperature` of Tasmota is "Temperature 2".

@@ -24,7 +24,7 @@ extension ControlRule {
         guard !starts || !stops else { return nil }
         return UncrossableLimit(
             "control \(name)", never: starts ? "switches off" : "switches on", with: series,
-            remedy: "write \(limits.onKey) = 0.5 and \(limits.offKey) = 0.5")
+            remedy: "write on_when = \"\(!limits.raisesValue)\" in place of the limits")
     }
 }
 
@@ -38,6 +38,6 @@ extension AlarmRule {
         guard !begins || !ends else { return nil }
         return UncrossableLimit(
             "alarm \(name)", never: begins ? "ends" : "begins", with: series,
-            remedy: "write above = 0.5 for true, or below = 0.5 for false, and no hysteresis")
+            remedy: #"write is = "true" or is = "false" in place of the limits"#)
     }
 }

@@ -24,6 +24,9 @@ extension ControlRule {
         let onAbove = table.optional(
             "on_above", .threshold, inSite: true, "Switches on above this value, for cooling or draining.")
         let offBelow = table.optional("off_below", .threshold, inSite: true, "Switches off again below this value.")
+        let state: String? = table.optional(
+            "on_when", .stateName, inSite: true,
+            "Switches on in this state of a float or a contact, such as `\"open\"`, and off in the other.")
         schedule = table.schedule(
             "The times when the control is active, such as `[\"Mon-Fri 06:00-08:30\", \"22:00-02:00\"]`. Without a `series`, the relay is on throughout. At other times, other rules decide, and the relay is off if none applies."
         )
@@ -44,6 +47,7 @@ extension ControlRule {
             } ?? .zero
         if let onBelow, let offAbove { limits = Limits(on: onBelow, off: offAbove, raisesValue: true) }
         if let onAbove, let offBelow { limits = Limits(on: onAbove, off: offBelow, raisesValue: false) }
+        if let state { limits = Limits(onWhen: state) }
         leeway.range = table.adjustRange(of: self, unset: "not adjustable")
         leeway.daily = table.adjustDaily(of: schedule)
         check(table)
@@ -55,15 +59,18 @@ extension ControlRule {
             table.require(one, with: other)
             table.require("series", with: one)
         }
-        if table.has("on_below") {
+        table.require("series", with: "on_when")
+        if table.has("on_when") {
+            table.reject("on_below", "off_above", "on_above", "off_below", because: "cannot be used with `on_when`")
+        } else if table.has("on_below") {
             table.reject("on_above", because: "cannot be used with `on_below`", suggestion: "write two controls")
         }
-        if !["on_below", "off_above", "on_above", "off_below"].contains(where: table.has),
+        if !["on_below", "off_above", "on_above", "off_below", "on_when"].contains(where: table.has),
             table.has("series") || !table.has("schedule")
         {
             table.findings.addError(
                 at: table.position,
-                "\(table.title) needs `series` with `on_below` and `off_above` or with `on_above` and `off_below`, or only a `schedule`"
+                "\(table.title) needs `series` with `on_below` and `off_above`, with `on_above` and `off_below` or with `on_when`, or only a `schedule`"
             )
         }
         if let series, !series.contains("/") || series.contains("*") {
@@ -81,7 +88,7 @@ extension ControlRule {
         }
         table.suggest([
             "hysteresis": "the gap between the two limits is the hysteresis", "below": "did you mean `on_below`?",
-            "above": "did you mean `on_above`?",
+            "above": "did you mean `on_above`?", "is": "did you mean `on_when`?",
         ])
     }
 }

@@ -1,3 +1,4 @@
+import Catalogue
 import ConnectorKit
 import Model
 import Rules
@@ -35,6 +36,18 @@ extension ValueType<Threshold> {
 }
 
 extension ValueType<String> {
+    /// It is read in lower case.
+    static var stateName: ValueType {
+        text("name of a state", disclosure: .harmless) { item in
+            if case .boolean(let flag) = item.value { return "\(flag)" }
+            let name: String = try Read.text(item)
+            guard StateNames.isValid(name: name) else {
+                throw InvalidValue("must be one word such as \"open\", not \(quoted(name))")
+            }
+            return name.lowercased()
+        }
+    }
+
     fileprivate static var period: ValueType {
         ValueType(ValueForm("`\"[DAYS] HH:MM-HH:MM\"`", disclosure: .harmless), write: TOMLText.quoted) { item in
             let text = try Read.text(item)
@@ -56,7 +69,7 @@ extension ValueType<String> {
                 let position = TextPosition(line: item.position.line, column: item.position.column + 1 + error.offset)
                 throw InvalidValue(
                     "has the invalid comparison \(quoted(text)): \(error.message)",
-                    suggestion: #"for example ["well/level > 20", "door/level == off"]"#, at: position)
+                    suggestion: #"for example ["well/level > 20", "door/contact == closed"]"#, at: position)
             }
             return text
         }

@@ -115,8 +115,8 @@ extension AlarmRule {
                 table.requireInOtherFile(name, of: "notify", key: key)
             }
         }
-        if !["above", "below", "silent"].contains(where: table.has) {
-            table.findings.addError(at: table.position, "\(table.title) needs `above`, `below` or `silent`")
+        if !["above", "below", "is", "silent"].contains(where: table.has) {
+            table.findings.addError(at: table.position, "\(table.title) needs `above`, `below`, `is` or `silent`")
         }
         table.require("window", with: "aggregate")
         for (key, limit) in [("above", above), ("below", below)] where aggregate == .known && (limit ?? 0) > 1 {
@@ -142,6 +142,13 @@ extension AlarmRule {
         if case .number(let number) = lower { below = number }
         aboveKey = upper?.key
         belowKey = lower?.key
+        let state: String? = table.optional(
+            "is", .stateName, inSite: true, "The alarm begins in this state, such as `\"open\"` or `\"wet\"`.")
+        guard let state else { return }
+        watch(state: state)
+        for key in ["above", "below", "hysteresis", "window"] where table.has(key) {
+            table.addError(key, "cannot be used with `is`")
+        }
     }
 
     private mutating func readConditions(_ table: TableReader) {

@@ -85,6 +85,19 @@ extension ValueType<String> {
     }
 }
 
+extension ValueType<StateNames> {
+    fileprivate static var stateNames: ValueType {
+        ValueType(ValueForm("array of two words", .array(.text), disclosure: .harmless)) { item in
+            guard case .array(let items) = item.value, let names = StateNames(try items.map(Read.text)) else {
+                throw InvalidValue(
+                    "must be two different words, the one for false or off first",
+                    suggestion: #"for example ["closed", "open"]"#)
+            }
+            return names
+        }
+    }
+}
+
 extension SeriesTraits {
     /// The keys that say what a series means.
     init(_ table: TableReader) {
@@ -99,6 +112,9 @@ extension SeriesTraits {
         name = table.optional(
             "name", .displayName, "The metric's display name. A name set in the web UI takes priority.")
         role = table.optional("role", .choice, unset: "inferred from the name", "The web UI shows `main` values first.")
+        states = table.optional(
+            "states", .stateNames, unset: "by the metric, such as open and closed for `contact`",
+            "The names of `false` and `true`, by which rules, messages and charts call them.")
         unit = table.optional(
             "convert_to", .unit,
             "Values in compatible units are converted to this one, before they are stored or compared.")

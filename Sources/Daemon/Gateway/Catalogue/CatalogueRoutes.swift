@@ -40,7 +40,7 @@ struct CatalogueRoutes: Sendable {
                 $0.role = entry.role.rawValue
                 $0.longestHold = entry.meaning.longestHold?.inSeconds
                 $0.label = entry.label
-                $0.flagWords = entry.type == .flag ? PlainWords.states(of: entry.metric) : nil
+                $0.flagWords = entry.type == .flag ? entry.states.titles : nil
                 $0.rank = series.rank
                 $0.isMain = entry.isMain
                 $0.isMeter = entry.isMeter

@@ -56,7 +56,8 @@ struct LimitRoutes: Sendable {
         RulesDocument.Alarm {
             $0.name = alarm.name
             $0.series = alarm.series.pattern
-            $0.above = alarm.above ?? value(at: alarm.aboveKey)
+            $0.state = alarm.state
+            $0.above = alarm.numbers["above"] ?? value(at: alarm.aboveKey)
             $0.below = alarm.below ?? value(at: alarm.belowKey)
             $0.except = alarm.except.map(\.pattern)
             $0.silence = alarm.silence.map { Int($0.components.seconds) }
@@ -74,7 +75,8 @@ struct LimitRoutes: Sendable {
             $0.series = control.series
             $0.isScheduled = control.schedule != nil
             $0.common = commonMembers(of: control)
-            guard let limits = control.limits else { return }
+            $0.state = control.limits?.state
+            guard let limits = control.limits, limits.state == nil else { return }
             $0.limits = [document(of: limits.on, named: limits.onKey), document(of: limits.off, named: limits.offKey)]
         }
     }

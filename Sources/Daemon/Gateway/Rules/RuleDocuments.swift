@@ -86,6 +86,7 @@ extension RelaysDocument {
                     $0.rule = input.rule
                     $0.series = input.series.description
                     $0.value = input.value
+                    $0.state = input.state
                     $0.unit = input.series.unit
                     $0.time = input.time
                 }

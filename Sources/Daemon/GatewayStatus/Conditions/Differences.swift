@@ -90,7 +90,7 @@ struct Differences {
             return difference(
                 of: "alarm \(ours.name)",
                 [
-                    "series": ours.series == other.series,
+                    "series": ours.series == other.series, "is": ours.state == other.state,
                     "above": ours.above == other.above && ours.aboveKey == other.aboveKey,
                     "below": ours.below == other.below && ours.belowKey == other.belowKey,
                     "except": ours.except == other.except, "when": ours.when == other.when,

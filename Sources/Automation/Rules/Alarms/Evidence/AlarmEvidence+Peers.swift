@@ -75,7 +75,8 @@ extension AlarmEvidence {
             if rule.window != nil {
                 result = other.value.map { Compared(number: $0, time: heardAt) }
             } else if let number: Double = other.value, lacksReading(at: heardAt, values) {
-                values.observeLate(Observation(source: source, value: .number(number), time: heardAt, origin: .peer))
+                let value: Value = rule.state.flatMap { states.value(inState: $0, number == 1) } ?? .number(number)
+                values.observeLate(Observation(source: source, value: value, time: heardAt, origin: .peer))
             }
             becomeLive(at: heardAt)
             stopHold()

@@ -9,7 +9,7 @@ extension AlarmEvidence {
     func isRingOutdated(for rule: AlarmRule, _ values: CurrentValues) -> Bool {
         if isLive, hold.start == nil, !isValueUnstored { return false }
         guard rule.window == nil, rule.hasThreshold, hasReading || stored != nil,
-            let ringValue: Double = (values.lastValue(of: source)?.value).flatMap(rule.number)
+            let ringValue: Double = number(of: values.lastValue(of: source)?.value, by: rule)
         else { return false }
         if case .inRing = stored, ringOutdatedAt != nil { return true }
         let isHoldRunning: Bool = hold.start != nil && !hasValueEnded
@@ -35,7 +35,7 @@ extension AlarmEvidence {
         if stored == nil { catchesUpUntil = earliest }
         source = newest.source
         stored = .inRing(hasKnownAge: newest.hasKnownAge)
-        guard let number: Double = newest.unendedValue.flatMap(rule.number) else {
+        guard let number: Double = number(of: newest.unendedValue, by: rule) else {
             return loseValue(at: max(step.now, heardAt), by: rule)
         }
         guard rule.window == nil else { return }
@@ -48,7 +48,7 @@ extension AlarmEvidence {
     /// is unknown, so it changes nothing once there is a later reading.
     mutating func noteRetained(_ retained: Value, by rule: AlarmRule, _ step: Step) {
         guard case .inRing = stored, rule.window == nil, hold.start != nil,
-            let number: Double = rule.number(of: retained),
+            let number: Double = number(of: retained, by: rule),
             !rule.isViolated(by: number, isActive: false)
         else { return }
         ringOutdatedAt = step.timestamp.wall
@@ -58,7 +58,7 @@ extension AlarmEvidence {
 
     /// Gets a retained value that differs from the newest reading. It can start a hold, but stops none.
     mutating func observeRetained(_ retained: Observation, by rule: AlarmRule, _ step: Step) {
-        guard rule.window == nil, hold.start == nil, let number: Double = rule.number(of: retained.value),
+        guard rule.window == nil, hold.start == nil, let number: Double = number(of: retained.value, by: rule),
             rule.isViolated(by: number, isActive: false)
         else { return }
         stored = .retained
@@ -73,7 +73,7 @@ extension AlarmEvidence {
     mutating func observeHistory(
         _ reading: Observation, _ change: ValueChange, by rule: AlarmRule, _ values: CurrentValues, _ step: Step
     ) {
-        guard rule.window == nil, let number: Double = reading.unendedValue.flatMap(rule.number),
+        guard rule.window == nil, let number: Double = number(of: reading.unendedValue, by: rule),
             change.last?.time == reading.time, !comparesValue || change.previous?.time != reading.time
         else { return }
         if case .retained = stored, reading.time <= values.contradictions[source]?.time ?? .zero { return }
@@ -103,7 +103,7 @@ extension AlarmEvidence {
         guard let last: Duration = refill.lastReadingAt else { return }
         var refill: HistoryRequest.Refill = refill
         if window != nil, heardAt > last + CurrentValues.tolerance {
-            refill.add((values.lastValue(of: source)?.value).flatMap(rule.number), at: heardAt)
+            refill.add(number(of: values.lastValue(of: source)?.value, by: rule), at: heardAt)
         }
         // The ring does not have the time of that end.
         if hasValueEnded { refill.window.add(nil, at: last) }

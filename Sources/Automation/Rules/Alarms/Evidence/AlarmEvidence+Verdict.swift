@@ -72,7 +72,8 @@ extension AlarmEvidence {
     /// Returns a phrase such as `is 1.5 °C, below 2`. For a stored value it adds the age.
     func detail(of value: Compared?, _ rule: AlarmRule, isBeyond: Bool, now: Duration) -> String {
         let unit: String? = rule.unit(ofSeriesIn: source.series.unit)
-        let text: String = rule.detail(of: value.map { ($0.number, unit) }, isBeyond: isBeyond)
+        let word: String? = value?.value.flatMap { rule.word(for: $0, states: states) }
+        let text: String = rule.detail(of: value.map { ($0.number, unit) }, word: word, isBeyond: isBeyond)
         guard let value else { return text }
         switch stored {
         case nil: return text
@@ -89,7 +90,9 @@ extension AlarmEvidence {
             case .inRing(hasKnownAge: false), .retained: nil
             case .inRing, .history, nil: value.time
             }
-        return AlarmChange.Measurement(value: value.number, unit: rule.unit(ofSeriesIn: source.series.unit), time: time)
+        // Receivers get the series' own number, whichever state the rule names.
+        let number: Double = value.value?.number(comparedWith: []) ?? value.number
+        return AlarmChange.Measurement(value: number, unit: rule.unit(ofSeriesIn: source.series.unit), time: time)
     }
 
     /// Returns once a recent violation that the holder may have missed.

@@ -38,6 +38,8 @@ struct AlarmEvidence: Sendable {
     struct Compared: Sendable {
         let number: Double
         let time: Duration
+        /// The value that the number stands for; `nil` for the result of a window.
+        var value: Value?
     }
 
     /// The part of a rule that shows whether a reading can change anything. A rule is too large to be copied for each.
@@ -47,9 +49,9 @@ struct AlarmEvidence: Sendable {
         fileprivate let maximumAge: Duration
         let silence: Duration?
 
-        /// Returns `nil` for a rule with a window.
+        /// Returns `nil` for a rule with a window or a state.
         init?(_ rule: AlarmRule) {
-            guard rule.window == nil else { return nil }
+            guard rule.window == nil, rule.state == nil else { return nil }
             lowest = rule.below ?? -.infinity
             highest = rule.above ?? .infinity
             maximumAge = min(rule.maximumAge, RuleTiming.liveReadingAge)
@@ -58,6 +60,7 @@ struct AlarmEvidence: Sendable {
     }
 
     var source: SiteSeries
+    var states: StateNames
     /// The time of the last reading, or the beginning of the watch if there was none.
     var heardAt: Duration
     var hasReading = false
@@ -101,8 +104,9 @@ struct AlarmEvidence: Sendable {
     /// When a gateway has last known better than the ring. See ``isRingOutdated(for:_:)``.
     var ringOutdatedAt: UnixTime?
 
-    init(_ source: SiteSeries, now: Duration) {
+    init(_ source: SiteSeries, states: StateNames, now: Duration) {
         self.source = source
+        self.states = states
         heardAt = now
     }
 
@@ -121,6 +125,11 @@ struct AlarmEvidence: Sendable {
     /// The time of the last reading, or of a later value within the `deadband`.
     var lastSignOfLife: Duration { max(heardAt, repeatedAt ?? heardAt) }
 
+    /// Returns the number that the rule compares; `nil` if it cannot use the value.
+    func number(of value: Value?, by rule: AlarmRule) -> Double? {
+        value.flatMap { rule.number(of: $0, states: states) }
+    }
+
     /// Returns what the limits are compared with: the result of the window, or else the last value of the series.
     func compared(by rule: AlarmRule, _ values: CurrentValues) -> Compared? {
         guard rule.window == nil else { return result }
@@ -131,10 +140,10 @@ struct AlarmEvidence: Sendable {
     /// - Parameter value: A value of the table.
     private func compared(_ value: Observation?, by rule: AlarmRule) -> Compared? {
         guard rule.window == nil else { return result }
-        guard comparesValue, let value, let number: Double = value.comparedValue.flatMap(rule.number) else {
+        guard comparesValue, let value, let number: Double = number(of: value.comparedValue, by: rule) else {
             return nil
         }
-        return Compared(number: number, time: value.time)
+        return Compared(number: number, time: value.time, value: value.comparedValue)
     }
 
     /// Returns `false` for a reading that is older than the last one, or a copy of it.
@@ -181,12 +190,12 @@ struct AlarmEvidence: Sendable {
         // Only the peer's state tells whether anybody has listened between its reading and the start of this gateway.
         deafTime = max(beforeWatch, .zero)
         wasLastReadingLive = step.now - reading.time <= RuleTiming.liveReadingAge
-        let number: Double? = reading.unendedValue.flatMap(rule.number)
+        let number: Double? = self.number(of: reading.unendedValue, by: rule)
         // A stored value in a window stays a stored one until the window has a usable reading.
         if number != nil { becomeLive(at: heardAt) } else { loseValue(at: heardAt, by: rule) }
         let previous: Compared? = mayBeMissed ? compared(change.previous, by: rule) : nil
         guard rule.window != nil else {
-            guard number != nil, let last: Double = change.last?.comparedValue.flatMap(rule.number) else { return }
+            guard number != nil, let last: Double = self.number(of: change.last?.comparedValue, by: rule) else { return }
             return compare(last, at: heardAt, by: rule, replacing: previous.map { ($0, earlier) }, step)
         }
         if window == nil { window = AlarmWindow(rule, on: source, step) }
@@ -204,7 +213,7 @@ struct AlarmEvidence: Sendable {
     mutating func confirm(
         _ current: Observation, after previous: Observation?, by rule: AlarmRule, mayBeMissed: Bool, _ step: Step
     ) {
-        guard let number: Double = current.comparedValue.flatMap(rule.number) else { return }
+        guard let number: Double = number(of: current.comparedValue, by: rule) else { return }
         let time: Duration = max(current.time, heardAt)
         let previous: Compared? = compared(previous, by: rule)
         let isKnown: Bool = isLive && number == previous?.number

@@ -47,7 +47,7 @@ actor ChartFile {
     private static func content(of series: ShownSeries) -> String {
         switch series.entry.type {
         case .number: series.isCounter ? "use" : "average"
-        case .flag: "share of the time \"\(PlainWords.states(of: series.entry.metric)[1])\""
+        case .flag: "share of the time \"\(series.entry.states.titles[1])\""
         case .text: "last"
         }
     }

@@ -104,7 +104,7 @@ struct ReportRoutes: Sendable {
     private func select(
         from all: [ShownSeries], byPatterns: Bool, _ month: ReportMonth, _ catalogue: Catalogue, notes: inout [String]
     ) async -> [ReportedSeries] {
-        let alarms = context.live.adjustedRules.alarms.filter { $0.window == nil && $0.hasThreshold }
+        let alarms = context.live.adjustedRules.alarms.filter { $0.window == nil && $0.hasThreshold && $0.state == nil }
         let hasPeers = await context.core.read { $0.cluster != nil }
         let meteredDevices: Set<DeviceID> = Set(all.filter(\.entry.isMeter).map(\.name.device))
         let wanted = all.compactMap { series -> ReportedSeries? in

@@ -79,7 +79,7 @@ struct ReportedSeries {
     }
 
     private func plainHeading(of column: Column) -> String {
-        let state = PlainWords.states(of: shown.entry.metric)[1]
+        let state = shown.entry.states.titles[1]
         switch column.aggregate {
         case .timeOn: return "\(state) (min)"
         case .starts: return state == "On" ? "Starts" : "Times \(state.lowercased())"
@@ -131,7 +131,7 @@ struct ReportedSeries {
 
     /// The contact of a door is true while that is closed, but people ask how long it was open.
     private var timeOpen: Column? {
-        guard shown.entry.type == .flag, PlainWords.states(of: shown.entry.metric)[0] == "Open" else { return nil }
+        guard shown.entry.type == .flag, !shown.entry.states.notableLevel else { return nil }
         return Column(aggregate: .count, title: "Open (min)", values: falseMinutes)
     }
 
