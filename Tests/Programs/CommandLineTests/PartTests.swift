@@ -59,7 +59,7 @@ import Testing
     @Test func `fractions have at most seven digits, whole numbers all of theirs`() {
         func shown(_ number: String) -> String? {
             let json = #"{"device":"d","metric":"m","t":0,"unit":"V","value":\#(number)}"#
-            return JSONValue(json.utf8).flatMap(ReadingRow.init)?.valueText
+            return JSONValue(json.utf8).flatMap(ReadingRow.init)?.valueText(nil)
         }
         for (number, text) in [
             ("3.6101049646136953", "3.610105"), ("-39.853539064905", "-39.85354"), ("0.000123456789", "0.0001234568"),

@@ -19,19 +19,22 @@ struct RelaysCommand: ParsableCommand {
 
     static func lines(_ relays: [RelaysDocument.Relay], _ terminal: Terminal) -> [String] {
         var table = Table([
-            .left("RELAY", least: 8), .left("GATEWAY", least: 8), .left("IS"), .left("WANTED"), .left("TIMER"),
+            .names("RELAY", least: 8), .left("GATEWAY", least: 8), .left("IS"), .left("WANTED"), .left("TIMER"),
             .left("FOR", least: 16),
         ])
+        // The reason is the purpose of this table, so it goes below its row where it would be cut.
+        var others: Table = table
+        others.rows = relays.map { cells(of: $0) + [Cell("")] }
+        let widths: [Int] = others.naturalWidths().full.dropLast()
+        let room: Int = terminal.width - widths.reduce(0) { $0 + $1 + Table.gap }
         for relay in relays {
             let protection = relay.protection
             let preposition = protection == nil ? ", until " : "; an override lasts until "
             let until = relay.overrideEnd.map { preposition + LocalTime($0).full } ?? ""
-            let timer: String = relay.timer == .own ? "its own" : ListText.duration(relay.timerLength)
-            let cells = [
-                relay.device, relay.gateway, relay.reported?.rawValue ?? "–", relay.wanted?.rawValue ?? "–", timer,
-            ]
-            table.rows.append(
-                (cells + [(protection == nil ? relay.reason ?? "" : "a protection") + until]).map { Cell($0) })
+            let reason: String = (protection == nil ? relay.reason ?? "" : "a protection") + until
+            let fits: Bool = columns(reason) <= room
+            table.rows.append(cells(of: relay) + [Cell(fits ? reason : "")])
+            if !fits { table.note(reason, .plain) }
             table.note(protection)
             table.note(relay.obstacle)
             if relay.timer == .unsupported {
@@ -42,12 +45,18 @@ struct RelaysCommand: ParsableCommand {
         return relays.isEmpty ? ["No live gateway has a relay."] : table.lines(terminal)
     }
 
+    private static func cells(of relay: RelaysDocument.Relay) -> [Cell] {
+        let timer: String = relay.timer == .own ? "its own" : ListText.duration(relay.timerLength)
+        return [relay.device, relay.gateway, relay.reported?.rawValue ?? "–", relay.wanted?.rawValue ?? "–", timer]
+            .map { Cell($0) }
+    }
+
     /// `control heating: air/temperature is 15.2 °C (12 s ago)`.
     private static func text(ofInput input: RelaysDocument.Input) -> String {
         let unit = input.unit.map { " " + $0 } ?? ""
-        let value = input.value.map { "is " + ReadingRow.text(of: .number(Value.number($0).plain)) + unit }
+        let value: String? = input.state ?? input.value.map { ReadingRow.text(of: .number(Value.number($0).plain)) + unit }
         let age = LocalTime.ago(input.time, now: .now)
-        return "\(input.rule): \(input.series) \(value ?? "has no usable value") (\(age))"
+        return "\(input.rule): \(input.series) \(value.map { "is " + $0 } ?? "has no usable value") (\(age))"
     }
 }
 

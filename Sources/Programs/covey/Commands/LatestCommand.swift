@@ -43,9 +43,8 @@ struct LatestCommand: ParsableCommand {
             var csv = QueryCSV()
             for row in readings.compactMap(ReadingRow.init) { try output.record(row.csv(with: &csv)) }
         case .table:
-            for line in readings.isEmpty ? [] : ListText.latest(readings, now: .now).lines(.current) {
-                try output.line(line)
-            }
+            let table: Table = ListText.latest(readings, now: .now, labels: StateLabels(asking: daemon.client))
+            for line in readings.isEmpty ? [] : table.lines(.current) { try output.line(line) }
         }
         try output.flush()
         try reportUnknownPatterns(beside: readings)

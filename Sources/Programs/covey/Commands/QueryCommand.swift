@@ -123,11 +123,14 @@ struct QueryCommand: ParsableCommand {
         let sheet = try format == .spreadsheet ? spreadsheet(windows?.windows, aggregates, to: output) : nil
         let file = dataDir.map(RingFile.init(directory:))
         let source = { try file.map { try StoppedRing($0) as any ReadingSource } ?? daemon.client }
+        let labels = StateLabels(asking: file == nil ? daemon.client : nil)
         if let windows {
-            try query.run(
-                source, WindowPrinter(windows, format, to: output, sheet: sheet, terminal: .current, now: now), now)
+            let printer = WindowPrinter(
+                windows, format, to: output, sheet: sheet, terminal: .current, now: now, labels: labels)
+            try query.run(source, printer, now)
         } else {
-            try query.run(source, ReadingPrinter(format, to: output, sheet: sheet, terminal: .current, now: now), now)
+            let printer = ReadingPrinter(format, to: output, sheet: sheet, terminal: .current, now: now, labels: labels)
+            try query.run(source, printer, now)
             if file == nil { printCorrections(within: request) }
         }
     }

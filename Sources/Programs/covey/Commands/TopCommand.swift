@@ -72,7 +72,8 @@ struct TopCommand: ParsableCommand {
         case .status: return text
         case .values:
             table = ListText.latest(
-                try daemon.client.json("/v1/latest?history=\(Limits.historyValues)").elements, now: .now)
+                try daemon.client.json("/v1/latest?history=\(Limits.historyValues)").elements, now: .now,
+                labels: StateLabels(asking: daemon.client))
         case .devices: table = ListText.devices(try daemon.client.devices(), now: .now)
         case .peers: table = ListText.peers(status.peers)
         case .uploads: table = ListText.uploads(status.uploads)

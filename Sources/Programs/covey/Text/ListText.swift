@@ -9,7 +9,7 @@ enum ListText {
         let hasOwners = devices.contains { $0.takenBy != nil }
         var table = Table(
             [
-                .left("DEVICE", least: 16), .left("DRIVER", least: 6, isOptional: true), .left("STATE"),
+                .names("DEVICE", least: 16), .left("DRIVER", least: 6, isOptional: true), .left("STATE"),
                 .right("SEEN"), .right("READINGS"), .right("REJECTED", isOptional: true),
                 .right("DROPPED", isOptional: true),
             ] + (hasOwners ? [.left("PROCESSED BY", isOptional: true)] : []))
@@ -106,20 +106,20 @@ enum ListText {
     }
 
     /// The column `QUALITY` appears only if a quality is not good, `GATEWAY` only if there are several gateways.
-    static func latest(_ readings: [JSONValue], now: UnixTime) -> Table {
+    static func latest(_ readings: [JSONValue], now: UnixTime, labels: StateLabels? = nil) -> Table {
         let rows = readings.compactMap { json in ReadingRow(json).map { ($0, json["history"]?.elements ?? []) } }
         let isAllGood = rows.allSatisfy { $0.0.quality == "good" }
         let hasOneGateway = Set(rows.map(\.0.node)).count <= 1
         var table = Table(
             (hasOneGateway ? [] : [.left("GATEWAY", least: 6)]) + [
-                .left("DEVICE", least: 10), .left("METRIC", least: 10), .left("VALUE", least: 8),
+                .names("DEVICE", least: 10), .names("METRIC", least: 10), .left("VALUE", least: 8),
                 .left("TREND", least: 8, isOptional: true), .right("TIME"),
             ] + (isAllGood ? [] : [.left("QUALITY", least: 7)]))
         for (row, history) in rows {
             let quality = Cell(row.quality, row.quality == "good" ? .dim : .warning)
             table.rows.append(
                 (hasOneGateway ? [] : [Cell(row.gatewayText)]) + [
-                    Cell(row.device), Cell(row.metric), Cell(row.valueText),
+                    Cell(row.device), Cell(row.metric), Cell(row.valueText(labels)),
                     Cell(trend(row.value, history), keepsEnd: true), Cell(LocalTime.ago(row.time, now: now)),
                 ] + (isAllGood ? [] : [quality]))
         }

@@ -87,12 +87,12 @@ struct ReadingPrinter: ReadingConsumer {
 
     init(
         _ format: ReadingFormat, to output: Output, sheet: SpreadsheetWriter? = nil, terminal: Terminal,
-        now: UnixTime = .now
+        now: UnixTime = .now, labels: StateLabels? = nil
     ) {
         self.sheet = sheet
         self.format = format
         self.output = output
-        table = ReadingTable(terminal, now: now)
+        table = ReadingTable(terminal, now: now, labels: labels)
     }
 
     mutating func begin() throws {

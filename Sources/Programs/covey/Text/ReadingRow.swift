@@ -1,4 +1,5 @@
 import APIDocuments
+import Catalogue
 import Glibc
 import Model
 
@@ -46,7 +47,8 @@ struct ReadingRow {
     var gatewayText: String { gateway.isEmpty ? String(node.prefix(8)) : gateway }
 
     /// The value as ``text(of:)``, with its unit.
-    var valueText: String {
+    func valueText(_ labels: StateLabels?) -> String {
+        if case .flag(let level) = value, let labels { return labels.states(of: device, metric)[level] }
         let text = Self.text(of: value)
         return unit.map { "\(text) \($0)" } ?? text
     }

@@ -7,13 +7,14 @@ struct ReadingTable {
     private static func table(ofOneGateway hasOneGateway: Bool) -> Table {
         Table(
             [.right("TIME")] + (hasOneGateway ? [] : [.left("GATEWAY", least: 6)]) + [
-                .left("DEVICE", least: 8), .left("METRIC", least: 8), .left("VALUE", least: 8),
+                .names("DEVICE", least: 8), .names("METRIC", least: 8), .left("VALUE", least: 8),
                 .left("QUALITY", least: 7, isOptional: true),
             ])
     }
 
     private let terminal: Terminal
     private let now: UnixTime
+    private let labels: StateLabels?
     /// `false` if the first readings are from several gateways. The table then has the column `GATEWAY`.
     private var hasOneGateway = true
     private var table = ReadingTable.table(ofOneGateway: true)
@@ -21,7 +22,8 @@ struct ReadingTable {
     private var layout: Table.Layout?
 
     /// Readings of the same day as `now` show only their time of day.
-    init(_ terminal: Terminal, now: UnixTime) {
+    init(_ terminal: Terminal, now: UnixTime, labels: StateLabels? = nil) {
+        self.labels = labels
         self.terminal = terminal
         self.now = now
     }
@@ -46,7 +48,7 @@ struct ReadingTable {
     private func cells(_ row: ReadingRow) -> [Cell] {
         let time = LocalTime(row.time).precise(now: now)
         return [Cell(time, short: String(time.dropLast(4)))] + (hasOneGateway ? [] : [Cell(row.gatewayText)]) + [
-            Cell(row.device), Cell(row.metric), Cell(row.valueText),
+            Cell(row.device), Cell(row.metric), Cell(row.valueText(labels)),
             Cell(row.quality, row.quality == "good" ? .dim : .warning),
         ]
     }

@@ -1,7 +1,7 @@
 import Console
 
 /// Rows under headings, never wider than the terminal. If there is too little room, columns that may shrink do so, the
-/// widest first. If that is not enough, counts become short, then optional columns disappear, the last first, and only
+/// widest first, but names only as far as they stay different. If that is not enough, counts become short, then optional columns disappear, the last first, and only
 /// then is everything cut.
 struct Table {
     struct Column {
@@ -11,7 +11,12 @@ struct Table {
         let minWidth: Int?
         /// `true` if the column is optional: the table is still useful without it.
         let isOptional: Bool
+        /// `true` if its cells tell the rows apart.
+        var hasNames: Bool = false
 
+        static func names(_ title: String, least: Int) -> Column {
+            Column(title: title, isRight: false, minWidth: least, isOptional: false, hasNames: true)
+        }
         static func left(_ title: String, least: Int? = nil, isOptional: Bool = false) -> Column {
             Column(title: title, isRight: false, minWidth: least, isOptional: isOptional)
         }
@@ -24,6 +29,8 @@ struct Table {
     struct Layout: Equatable {
         fileprivate(set) var widths: [Int?]
         fileprivate(set) var isShort = false
+        /// The columns whose names differ near their ends, and so lose their middles.
+        fileprivate var keepsEnds: Set<Int> = []
 
         fileprivate func total(indent: Int) -> Int {
             let shown = widths.compactMap { $0 }
@@ -37,7 +44,7 @@ struct Table {
     /// Text that is too long for a column, printed below a row. The key is the row's index.
     private var notes: [Int: [(text: String, tone: CellStyle)]] = [:]
 
-    private static let gap = 2
+    static let gap = 2
     private static let leastHeading = 4
     /// Limit for the lines of a note, which is usually an error message.
     private static let noteLines = 3
@@ -81,7 +88,8 @@ struct Table {
         var pending = 0
         for (index, cell) in cells.enumerated() {
             guard let width = layout.widths[index] else { continue }
-            let text = Self.fitted(cell, width, layout)
+            let text: String =
+                layout.keepsEnds.contains(index) ? Self.withoutMiddle(cell.text, width) : Self.fitted(cell, width, layout)
             let space = width - Console.columns(text)
             // No line ends in spaces.
             if text.isEmpty {
@@ -100,6 +108,17 @@ struct Table {
         guard cell.keepsEnd, Console.columns(text) > width else { return cut(text, to: width) }
         return String(text.suffix(width))
     }
+
+    private static func withoutMiddle(_ text: String, _ width: Int) -> String {
+        guard Console.columns(text) > width else { return text }
+        var end: Substring = text.suffix(width * 2 / 3)
+        while Console.columns(String(end)) > width * 2 / 3 { end.removeFirst() }
+        return cut(text, to: width - Console.columns(String(end))) + end
+    }
+
+    private static func areDifferent(_ names: Set<String>, _ shorten: (String) -> String) -> Bool {
+        Set(names.map(shorten)).count == names.count
+    }
 }
 
 extension Table {
@@ -109,12 +128,13 @@ extension Table {
     /// The layout for rows of these widths.
     func layout(_ natural: NaturalWidths, _ terminal: Terminal) -> Layout {
         var layout = Layout(widths: natural.full)
-        let least = Layout(widths: columns.indices.map { min(natural.full[$0], columns[$0].minWidth ?? .max) })
-        if least.total(indent: indent) > terminal.width {
+        guard layout.total(indent: indent) > terminal.width else { return layout }
+        let least: [Int] = columns.indices.map { leastWidth(of: $0, natural) }
+        if Layout(widths: least).total(indent: indent) > terminal.width {
             layout = Layout(widths: natural.short, isShort: true)
         }
         while layout.total(indent: indent) > terminal.width {
-            if shrinkWidest(&layout) || cutHeading(&layout, natural.data) { continue }
+            if shrinkWidest(&layout, to: least) || cutHeading(&layout, natural.data) { continue }
             if let index = columns.indices.last(where: { columns[$0].isOptional && layout.widths[$0] != nil }) {
                 layout.widths[index] = nil
                 // The other columns get back the width that they gave up, as far as there is room.
@@ -123,10 +143,25 @@ extension Table {
                 }
                 continue
             }
+            if shrinkWidest(&layout, to: columns.map { $0.minWidth ?? .max }) { continue }
             guard let index = columns.indices.last(where: { (layout.widths[$0] ?? 0) > 1 }) else { break }
             layout.widths[index]? -= 1
         }
+        for (index, names) in natural.names {
+            guard let width: Int = layout.widths[index] else { continue }
+            if !Self.areDifferent(names, { cut($0, to: width) }) { layout.keepsEnds.insert(index) }
+        }
         return layout
+    }
+
+    private func leastWidth(of index: Int, _ natural: NaturalWidths) -> Int {
+        let full: Int = natural.full[index]
+        let least: Int = min(full, columns[index].minWidth ?? .max)
+        guard let names: Set<String> = natural.names[index] else { return least }
+        let enough: Int? = (least..<full).first { width in
+            Self.areDifferent(names) { cut($0, to: width) } || Self.areDifferent(names) { Self.withoutMiddle($0, width) }
+        }
+        return enough ?? full
     }
 
     /// Column widths at which nothing has to be cut.
@@ -137,8 +172,16 @@ extension Table {
         var short: [Int]
         /// Rows alone, with short counts.
         var data: [Int]
+        /// The first different names, by their column.
+        var names: [Int: Set<String>]
+
+        /// Each new name causes a new layout.
+        private static let nameLimit: Int = 128
 
         mutating func note(_ row: [Cell]) {
+            for (index, known) in names where known.count < Self.nameLimit && !known.contains(row[index].text) {
+                names[index]?.insert(row[index].text)
+            }
             for (index, cell) in row.enumerated() {
                 full[index] = max(full[index], Console.columns(cell.text))
                 let short = Console.columns(cell.short ?? cell.text)
@@ -150,7 +193,8 @@ extension Table {
 
     func naturalWidths() -> NaturalWidths {
         let titles = columns.map { Console.columns($0.title) }
-        var natural = NaturalWidths(full: titles, short: titles, data: titles.map { _ in 0 })
+        var natural = NaturalWidths(full: titles, short: titles, data: titles.map { _ in 0 }, names: [:])
+        for index in columns.indices where columns[index].hasNames { natural.names[index] = [] }
         for row in rows { natural.note(row) }
         return natural
     }
@@ -166,10 +210,9 @@ extension Table {
         return true
     }
 
-    private func shrinkWidest(_ layout: inout Layout) -> Bool {
+    private func shrinkWidest(_ layout: inout Layout, to least: [Int]) -> Bool {
         let shrinkable = columns.indices.filter { index in
-            guard let least = columns[index].minWidth, let width = layout.widths[index] else { return false }
-            return width > least
+            columns[index].minWidth != nil && layout.widths[index] ?? 0 > least[index]
         }
         guard let widest = shrinkable.max(by: { layout.widths[$0]! < layout.widths[$1]! }) else { return false }
         layout.widths[widest]? -= 1

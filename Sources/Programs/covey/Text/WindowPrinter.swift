@@ -26,14 +26,14 @@ struct WindowPrinter: ReadingConsumer {
 
     init(
         _ query: WindowQuery, _ format: ReadingFormat, to output: Output, sheet: SpreadsheetWriter?, terminal: Terminal,
-        now: UnixTime
+        now: UnixTime, labels: StateLabels? = nil
     ) {
         aggregates = if case .listed(let list) = query.choice { list } else { nil }
         self.sheet = sheet
         self.format = format
         self.output = output
         local = LocalWindows(query)
-        table = WindowTable(aggregates, terminal, now: now)
+        table = WindowTable(aggregates, terminal, within: query.range, now: now, labels: labels)
     }
 
     mutating func begin() throws {

@@ -1,3 +1,4 @@
+import Catalogue
 import Console
 import Model
 import Statistics
@@ -8,7 +9,10 @@ struct WindowTable {
     /// `true` if each series has the aggregates that fit it.
     private let isAutomatic: Bool
     private let terminal: Terminal
+    private let range: Range<Int64>
     private let now: UnixTime
+    /// `nil` if `time_on` is shown as it is, because it was asked for by name or goes to a pipe.
+    private let labels: StateLabels?
     private var hasOneGateway = true
     private var table: Table
     private var natural: Table.NaturalWidths
@@ -22,22 +26,24 @@ struct WindowTable {
     ]
 
     /// - Parameter aggregates: `nil` for those that fit each series.
-    init(_ aggregates: [Aggregate]?, _ terminal: Terminal, now: UnixTime) {
+    init(_ aggregates: [Aggregate]?, _ terminal: Terminal, within range: Range<Int64>, now: UnixTime, labels: StateLabels?) {
+        self.range = range
+        self.labels = aggregates == nil ? labels : nil
         self.aggregates = aggregates ?? []
         isAutomatic = aggregates == nil
         self.terminal = terminal
         self.now = now
-        table = Self.table(self.aggregates, hasOneGateway: true)
+        table = Self.table(self.aggregates, hasOneGateway: true, namesStates: false)
         natural = table.naturalWidths()
     }
 
-    private static func table(_ aggregates: [Aggregate], hasOneGateway: Bool) -> Table {
+    private static func table(_ aggregates: [Aggregate], hasOneGateway: Bool, namesStates: Bool) -> Table {
         // Without its unit and its known share, a number could be misread.
         let values = aggregates.map { aggregate in
-            let title = aggregate.rawValue.uppercased().replacing("_", with: " ")
+            let title = namesStates && aggregate == .timeOn ? "TIME" : aggregate.rawValue.uppercased().replacing("_", with: " ")
             return Table.Column.right(title, isOptional: aggregate != .known)
         }
-        let names: [Table.Column] = [.left("DEVICE", least: 8), .left("METRIC", least: 8)]
+        let names: [Table.Column] = [.names("DEVICE", least: 8), .names("METRIC", least: 8)]
         return Table(
             [.left("FROM")] + (hasOneGateway ? [] : [.left("GATEWAY", least: 6)]) + names + values + [.left("UNIT")])
     }
@@ -55,7 +61,7 @@ struct WindowTable {
         if layout == nil || isAutomatic && present.count > aggregates.count {
             hasOneGateway = hasOneGateway && Set(waiting.map(\.series.gatewayText)).count == 1
             if isAutomatic { aggregates = Self.usualOrder.filter(present.contains) }
-            table = Self.table(aggregates, hasOneGateway: hasOneGateway)
+            table = Self.table(aggregates, hasOneGateway: hasOneGateway, namesStates: labels != nil)
             natural = table.naturalWidths()
             layout = nil
         }
@@ -73,15 +79,27 @@ struct WindowTable {
         let time = row.window.lowerBound.rawValue % 1000 == 0 ? start.full : start.precise(now: now)
         let shown = isAutomatic ? Self.shown(of: row) : row.values
         let values = aggregates.map { aggregate in
-            Cell(
-                shown.first { $0.aggregate == aggregate }.map { $0.value.map { Self.text($0, of: aggregate) } ?? "–" }
-                    ?? "")
+            Cell(shown.first { $0.aggregate == aggregate }.map { text($0.value, of: aggregate, in: row) } ?? "")
         }
         let isDays = row.window.upperBound.rawValue - row.window.lowerBound.rawValue >= 23 * 3_600_000
         let short = isDays && time.hasSuffix("00:00:00") ? time.prefix(10) : time.dropFirst(5)
         return [Cell(time, short: String(short))] + (hasOneGateway ? [] : [Cell(row.series.gatewayText)])
             + [Cell(row.series.device), Cell(row.series.metric)]
             + values + [Cell(row.series.unit ?? "")]
+    }
+
+    /// A state's time is that of the state which people ask for, such as `open 0:03:23`.
+    private func text(_ value: JSONValue?, of aggregate: Aggregate, in row: WindowLine) -> String {
+        guard let value else { return "–" }
+        guard aggregate == .timeOn || aggregate == .starts, let number: Double = value.double,
+            let states: StateNames = labels?.states(of: row.series.device, row.series.metric)
+        else { return Self.text(value, of: aggregate) }
+        if aggregate == .starts { return (states.notableLevel ? "" : states.ofTrue + " ") + Self.text(value) }
+        let end: Int64 = min(row.window.upperBound.rawValue, range.upperBound, now.rawValue)
+        let length = Double(end - max(row.window.lowerBound.rawValue, range.lowerBound)) / 1000
+        let known: Double = row.values.first { $0.aggregate == .known }?.value?.double ?? 0
+        let seconds: Double = states.notableLevel ? number : max(known * length - number, 0)
+        return "\(states[states.notableLevel]) \(Self.text(seconds: seconds))"
     }
 
     /// The average of a counter or of a state would only distract from its other values.
@@ -94,8 +112,11 @@ struct WindowTable {
         guard let number = value.double, number.magnitude < 1e15 else { return text(value) }
         // A window with a gap must not look complete.
         if aggregate == .known { return "\(Int((number * 100 + 1e-6).rounded(.down))) %" }
-        guard aggregate.isDuration else { return text(value) }
-        let seconds = Int(number.rounded())
+        return aggregate.isDuration ? text(seconds: number) : text(value)
+    }
+
+    private static func text(seconds time: Double) -> String {
+        let seconds = Int(min(time, 1e15).rounded())
         return "\(seconds / 3600):"
             + [seconds / 60 % 60, seconds % 60].map { ($0 < 10 ? "0" : "") + "\($0)" }.joined(separator: ":")
     }
