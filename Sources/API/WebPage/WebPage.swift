@@ -5,14 +5,14 @@
 package enum WebPage {
     private typealias Files = PackageResources
 
-    /// The files share one scope. Each may use the constants of earlier ones while it loads, and `main.js` starts the
+    /// The files share one scope. Each may use the constants of earlier ones while it loads, and `start.js` starts the
     /// page.
     private static let scripts = [
         Files.elements_js, Files.words_js, Files.requests_js, Files.resource_js, Files.model_js, Files.connection_js,
         Files.catalog_js, Files.widgets_js, Files.account_js, Files.alarms_js, Files.relays_js, Files.home_js,
         Files.devices_js, Files.ranges_js, Files.traces_js, Files.plot_js, Files.gestures_js, Files.chart_js,
         Files.download_js, Files.morning_js, Files.limits_js, Files.notifiers_js, Files.report_js, Files.site_js,
-        Files.controls_js, Files.places_js, Files.system_js, Files.main_js,
+        Files.controls_js, Files.places_js, Files.system_js, Files.main_js, Files.start_js,
     ]
 
     package static var script: [UInt8] { scripts.flatMap(withoutComments) }

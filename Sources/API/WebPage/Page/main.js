@@ -1,4 +1,4 @@
-// Navigation and the frame around the views. This file comes last, and starts the page.
+// Navigation and the frame around the views.
 
 /**
  * By the name in the address: the tab that a view belongs to, and its content.
@@ -115,18 +115,3 @@ function renderSoon() {
     render();
   }, 10);
 }
-
-history.scrollRestoration = "manual";
-sheetElement.addEventListener("click", event => event.target === sheetElement && closeSheet());
-sheetElement.addEventListener("close", () => sheetElement.open || closeSheet());
-part("#toast").addEventListener("click", () => toast(""));
-addEventListener("hashchange", navigate);
-addEventListener("resize", renderSoon);
-addEventListener("online", connect);
-// Another tab has signed in or out.
-addEventListener("storage", connect);
-document.addEventListener("visibilitychange", connect);
-// Ages go on while the gateway is silent.
-setInterval(() => document.hidden || renderSoon(), SECOND);
-if (!location.hash.startsWith("#token=")) connect();
-navigate();

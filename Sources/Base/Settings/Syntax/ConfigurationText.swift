@@ -1,18 +1,18 @@
 /// A TOML file as lines, for changes that keep its comments and its layout. It finds only tables with a header line,
 /// and is no parser: callers load the result before they write it.
-struct ConfigurationText {
+package struct ConfigurationText {
     /// A header line, and the lines up to the next one. Tables such as `[device.rules]` are part of their `[[device]]`.
-    struct Table {
+    package struct Table {
         /// Empty for the lines before the first header.
-        let name: String
-        fileprivate(set) var lines: [String]
+        package let name: String
+        package fileprivate(set) var lines: [String]
         /// The comments directly above the header of a table that was cut out.
         fileprivate var comments: [String] = []
 
-        var text: String { (comments + lines).joined(separator: "\n") + "\n" }
+        package var text: String { (comments + lines).joined(separator: "\n") + "\n" }
 
         /// The lines without the blank ones and the comments.
-        var settings: String { lines.filter(hasSetting).joined(separator: "\n") }
+        package var settings: String { lines.filter(hasSetting).joined(separator: "\n") }
 
         /// The line after the last one of its own keys.
         private var endOfKeys: Int {
@@ -25,14 +25,14 @@ struct ConfigurationText {
         }
 
         /// Also those of its inner tables.
-        var keys: [String] {
+        package var keys: [String] {
             lines.filter { hasSetting($0) && $0.contains("=") }.map {
                 $0.prefix { $0 != "=" }.filter { !$0.isWhitespace }
             }
         }
 
         /// For messages, such as `[[control]] "heating"`.
-        var title: String {
+        package var title: String {
             let label = (line(of: "name") ?? line(of: "id")).map { index in
                 lines[index].drop { $0 != "=" }.dropFirst().prefix { $0 != "#" }.filter { !$0.isWhitespace }
             }
@@ -40,10 +40,10 @@ struct ConfigurationText {
             return [header, label].compactMap(\.self).joined(separator: " ")
         }
 
-        func has(_ key: String) -> Bool { line(of: key) != nil }
+        package func has(_ key: String) -> Bool { line(of: key) != nil }
 
         /// - Parameter value: As TOML. It replaces a value that has one line, and leaves the comment after that.
-        mutating func set(_ key: String, to value: String) {
+        package mutating func set(_ key: String, to value: String) {
             if let index = line(of: key) {
                 lines[index] = "\(lines[index].prefix { $0 != "=" })= \(value)\(ending(of: lines[index]))"
             } else {
@@ -52,9 +52,9 @@ struct ConfigurationText {
         }
     }
 
-    var tables = [Table(name: "", lines: [])]
+    package var tables = [Table(name: "", lines: [])]
 
-    init(_ text: String) {
+    package init(_ text: String) {
         for bytes in text.utf8.split(separator: 0x0A, omittingEmptySubsequences: false) {
             let line = String(decoding: bytes, as: UTF8.self)
             if let name = header(of: line), !name.hasPrefix(tables[tables.count - 1].name + ".") {
@@ -64,19 +64,19 @@ struct ConfigurationText {
         }
     }
 
-    var lines: [String] { tables.flatMap(\.lines) }
+    package var lines: [String] { tables.flatMap(\.lines) }
 
     /// It ends with a line break.
-    var text: String {
+    package var text: String {
         let text = lines.joined(separator: "\n")
         return text.isEmpty || text.utf8.last == 0x0A ? text : text + "\n"
     }
 
     /// The positions in ``tables`` of those with this name, in the order of the file.
-    func positions(of name: String) -> [Int] { tables.indices.filter { tables[$0].name == name } }
+    package func positions(of name: String) -> [Int] { tables.indices.filter { tables[$0].name == name } }
 
     /// - Parameter line: Counted from 1.
-    func table(atLine line: Int) -> Table? {
+    package func table(atLine line: Int) -> Table? {
         var end = 0
         return tables.first {
             end += $0.lines.count
@@ -86,7 +86,7 @@ struct ConfigurationText {
 
     /// Finds a line of another text that has tables of this one, in any order and with some keys set. Returns the
     /// header for a line that only the other has. Lines are counted from 1.
-    func line(like line: Int, of other: ConfigurationText) -> Int? {
+    package func line(like line: Int, of other: ConfigurationText) -> Int? {
         guard line >= 1, let wanted: Table = other.table(atLine: line) else { return nil }
         let text: String = other.lines[line - 1]
         let settings = Set(wanted.lines)
@@ -105,7 +105,7 @@ struct ConfigurationText {
     }
 
     /// Returns the position of the table whose header is on this line, which is counted from 1.
-    func position(ofHeaderAt line: Int) -> Int? {
+    package func position(ofHeaderAt line: Int) -> Int? {
         var start: Int = 1
         return tables.firstIndex { table in
             defer { start += table.lines.count }
@@ -114,7 +114,7 @@ struct ConfigurationText {
     }
 
     /// Returns a table with its comments: those directly above it, and those directly below that precede no header.
-    func copy(at position: Int) -> Table {
+    package func copy(at position: Int) -> Table {
         let table: Table = tables[position]
         let above: [String] = tables[position - 1].lines
         return Table(
@@ -125,7 +125,7 @@ struct ConfigurationText {
     /// Removes what ``copy(at:)`` returns. The other tables keep their positions.
     ///
     /// - Parameter keepsComments: `true` leaves the comments above it, for a table that goes nowhere else.
-    mutating func remove(at position: Int, keepsComments: Bool) {
+    package mutating func remove(at position: Int, keepsComments: Bool) {
         if !keepsComments { tables[position - 1].lines.removeLast(copy(at: position).comments.count) }
         let rest: ArraySlice<String> = tables[position].lines[end(at: position)...]
         let followsComment: Bool = tables[position - 1].lines.last.map(isComment) == true
@@ -134,7 +134,7 @@ struct ConfigurationText {
     }
 
     /// Inserts tables before the one at this position and its comments; `nil` appends them.
-    mutating func insert(_ new: [Table], before position: Int?) {
+    package mutating func insert(_ new: [Table], before position: Int?) {
         guard !new.isEmpty else { return }
         var text: String = new.map(\.text).joined(separator: "\n")
         guard let position else {
@@ -182,7 +182,7 @@ private func isComment(_ line: String) -> Bool { line.first { !$0.isWhitespace }
 private func header(of line: String) -> String? {
     let text = line.prefix { $0 != "#" }.filter { !$0.isWhitespace && $0 != "\u{FEFF}" }
     guard text.hasPrefix("["), text.hasSuffix("]") else { return nil }
-    let name = text.filter { $0 != "[" && $0 != "]" }
+    package let name = text.filter { $0 != "[" && $0 != "]" }
     return name.first?.isLetter ?? false ? name : nil
 }
 
