@@ -236,7 +236,7 @@ addFolder(
                 "resource.js", "model.js", "connection.js", "catalog.js", "widgets.js", "account.js", "alarms.js",
                 "relays.js", "controls.js", "places.js",
                 "home.js", "devices.js", "ranges.js", "traces.js", "plot.js", "gestures.js", "chart.js", "download.js",
-                "morning.js", "limits.js", "notifiers.js", "report.js", "site.js", "system.js", "main.js", "start.js",
+                "morning.js", "limits.js", "notifiers.js", "report.js", "site.js", "system.js", "main.js", "setup.css", "setup-forms.js", "setup.js", "start.js",
             ].map { .embedInCode("Page/" + $0) }, swiftSettings: strict),
         module("APIDocuments", ["Model"], small),
         module("HTTPAPI", ["APIDocuments", "Gzip", "Model", "Posix", "TLS", "WebPage"] + nio, small),

@@ -133,8 +133,8 @@ Architecture: $architecture
 Maintainer: $maintainer
 Installed-Size: $(find "$stage/usr" -type f -printf '%s\n' | awk '{ size += int(($1 + 1023) / 1024) } END { print size }')
 Depends: $(echo "$libraries" | sed 's/$/,/' | tr '\n' ' ')systemd | systemd-standalone-sysusers, systemd | systemd-standalone-tmpfiles
-Recommends: ca-certificates, libavahi-client3, libcurl4, libgpiod3 | libgpiod2, libqrencode4, tzdata
-Suggests: avahi-daemon, bluez, keepalived, libpq5, librdkafka1, modemmanager, mosquitto, polkitd, python3, python3-venv, snmp
+Recommends: ca-certificates, libavahi-client3, libcurl4, libgpiod3 | libgpiod2, libpq5, libqrencode4, tzdata
+Suggests: avahi-daemon, bluez, keepalived, librdkafka1, modemmanager, mosquitto, polkitd, python3, python3-venv, snmp
 Section: net
 Priority: optional
 Description: sensor gateway that stores readings before it uploads them

@@ -9,6 +9,7 @@ info:
 tags:
   - { name: read, description: Needs the read or the control token. }
   - { name: control, description: Needs the control token. }
+  - { name: setup, description: Needs the token of covey web --setup. }
   - { name: socket, description: Only on the Unix socket. }
 security: [{ token: [] }]
 paths:
@@ -558,6 +559,57 @@ paths:
       responses:
         '200': { description: Success, content: { application/json: { schema: { type: object } } } }
         default: { $ref: '#/components/responses/Error' }
+  /v1/setup:
+    get:
+      tags: [setup]
+      summary: The forms of the set-up, the present entries, and the relays that can be added
+      responses:
+        '200': { description: Success, content: { application/json: { schema: { $ref: '#/components/schemas/Setup' } } } }
+        default: { $ref: '#/components/responses/Error' }
+  /v1/setup/{section}/{name}:
+    parameters:
+      - { name: section, in: path, required: true, schema: { type: string }, example: alarm }
+      - { name: name, in: path, required: true, schema: { type: string }, example: cold }
+      - { name: version, in: query, schema: { type: string }, description: 'The version that /v1/setup has named' }
+    put:
+      tags: [setup]
+      summary: Add an entry to the site file, or change one
+      description: Fields that the body lacks stay as they are, and an empty one removes its key.
+      parameters:
+        - { name: form, in: query, required: true, schema: { type: string }, example: limit-alarm }
+        - { name: new, in: query, schema: { type: string }, description: 'Add the entry, unless its name is taken' }
+      requestBody: { required: true, content: { application/json: { schema: { type: object, additionalProperties: { type: string } } } } }
+      responses:
+        '200': { description: Success, content: { application/json: { schema: { $ref: '#/components/schemas/Setup' } } } }
+        '400': { $ref: '#/components/responses/Error' }
+        '422': { $ref: '#/components/responses/Error' }
+        default: { $ref: '#/components/responses/Error' }
+    delete:
+      tags: [setup]
+      summary: Remove an entry from the site file
+      responses:
+        '200': { description: Success, content: { application/json: { schema: { $ref: '#/components/schemas/Setup' } } } }
+        '409': { $ref: '#/components/responses/Error' }
+        '422': { $ref: '#/components/responses/Error' }
+        default: { $ref: '#/components/responses/Error' }
+  /v1/setup/undo:
+    post:
+      tags: [setup]
+      summary: Take back the last change of the set-up, unless another version has followed
+      responses:
+        '200': { description: Success, content: { application/json: { schema: { $ref: '#/components/schemas/Setup' } } } }
+        '409': { $ref: '#/components/responses/Error' }
+        default: { $ref: '#/components/responses/Error' }
+  /v1/setup/upload/{name}/test:
+    post:
+      tags: [setup]
+      summary: Try an upload as covey doctor does
+      parameters:
+        - { name: name, in: path, required: true, schema: { type: string }, example: cloud }
+      responses:
+        '200': { description: Success, content: { application/json: { schema: { $ref: '#/components/schemas/UploadTest' } } } }
+        '404': { $ref: '#/components/responses/Error' }
+        default: { $ref: '#/components/responses/Error' }
   /v1/web:
     get:
       tags: [socket]
@@ -572,6 +624,7 @@ paths:
         - { name: host, in: query, schema: { type: string }, description: 'The address of this board, for a new certificate' }
         - { name: renew, in: query, schema: { type: string }, description: 'Replace the tokens and the certificate; with the value tokens, only those' }
         - { name: phone, in: query, schema: { type: string }, description: 'Also return phone_token, which can be revoked alone' }
+        - { name: setup, in: query, schema: { type: string }, description: 'Also return setup_token, which replaces the last one' }
         - { name: read_only, in: query, schema: { type: string }, description: 'That token cannot control' }
       responses:
         '200': { description: Success, content: { application/json: { schema: { $ref: '#/components/schemas/WebTokens' } } } }

@@ -7,6 +7,6 @@ package let allDocuments: [any Document.Type] = [
     JoinDocument.self, KeyAnswerDocument.self, LeaveDocument.self, MeaningDocument.self, MessageDocument.self,
     NotifierDocument.self, NotifierTestDocument.self, OutcomeDocument.self, RelaysDocument.self, ReportDocument.self,
     ProbeDocument.self, RetirementDocument.self, RingDocument.self, RulesDocument.self, SessionDocument.self,
-    SiteDocument.self,
+    SetupDocument.self, SiteDocument.self, UploadTestDocument.self,
     SiteFileDocument.self, StatusDocument.self, VersionDocument.self, WebDocument.self, WebTokensDocument.self,
 ]

@@ -8,6 +8,8 @@ package enum APIRole: Comparable, Sendable {
     case read
     /// Also writes shared state, and sends commands to devices.
     case control
+    /// Also adds, changes and removes the entries of the site file that have a form.
+    case setup
     /// The Unix socket, whose file mode limits access: also changes the cluster and the ring, and sees secrets. A
     /// loopback port would also accept that from a web page in a browser.
     case owner
@@ -22,6 +24,8 @@ package struct Access: Sendable {
     /// The names that a request may have in `Host`, in lower case.
     private let hosts: [String]
     let tls: TLSContext?
+    /// Returns the token of the role `setup` while there is one. It changes without an end of the connections.
+    package var setupToken: @Sendable () -> String? = { nil }
 
     /// - Parameter holders: The names of those tokens that have one.
     package init(
@@ -41,6 +45,7 @@ package struct Access: Sendable {
 
     /// The role that the token itself grants; `nil` if it is not one of this endpoint.
     func role(of token: String) -> APIRole? {
+        if let setup: String = setupToken(), areEqualSecrets(token, setup) { return .setup }
         if controlTokens.contains(where: { areEqualSecrets(token, $0) }) { return .control }
         return readTokens.contains { areEqualSecrets(token, $0) } ? .read : nil
     }

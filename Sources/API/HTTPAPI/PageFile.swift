@@ -6,14 +6,8 @@ import WebPage
 
 /// A file of the web page. It holds no data, so it needs no token, and a browser may keep it.
 struct PageFile: Sendable {
-    /// The policy allows only the page's own style and script, and no way to turn a text into markup.
-    private static let page = PageFile(
-        WebPage.html, type: "text/html; charset=utf-8",
-        policy: """
-            default-src 'none'; script-src 'sha256-\(hash(WebPage.script))'; style-src 'sha256-\(hash(WebPage.style))'; \
-            connect-src 'self'; manifest-src 'self'; img-src data:; base-uri 'none'; form-action 'none'; \
-            frame-ancestors 'none'; require-trusted-types-for 'script'
-            """)
+    private static let page = PageFile(WebPage.everyday)
+    private static let setup = PageFile(WebPage.setup)
     private static let manifest = PageFile(
         WebPage.manifest, type: "application/manifest+json", policy: "default-src 'none'")
 
@@ -31,9 +25,21 @@ struct PageFile: Sendable {
         tag = "\"\(Self.hash(bytes).prefix(16))\""
     }
 
+    /// The policy allows only the page's own style and script, and no way to turn a text into markup.
+    private init(_ page: WebPage) {
+        self.init(
+            page.html, type: "text/html; charset=utf-8",
+            policy: """
+                default-src 'none'; script-src 'sha256-\(Self.hash(page.script))'; style-src 'sha256-\(Self.hash(page.style))'; \
+                connect-src 'self'; manifest-src 'self'; img-src data:; base-uri 'none'; form-action 'none'; \
+                frame-ancestors 'none'; require-trusted-types-for 'script'
+                """)
+    }
+
     init?(at path: String) {
         switch path {
         case "/": self = .page
+        case "/setup": self = .setup
         case "/manifest.json": self = .manifest
         default: return nil
         }

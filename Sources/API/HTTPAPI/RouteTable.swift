@@ -22,7 +22,8 @@ struct RouteTable: Sendable {
         // Clients may tell 403 from 405. Routes with limits of their own have always refused the role first.
         let refusesRoleFirst = related.contains { $0.limit == .own || $0.limit == .untilClientLeaves }
         if refusesRoleFirst {
-            try Self.require(related.allSatisfy { $0.role == .owner } ? .owner : isRead ? .read : .control, of: role)
+            let least: APIRole = related.map(\.role).min() ?? .read
+            try Self.require(least > .control ? least : isRead ? .read : .control, of: role)
         }
         if found.isEmpty, isRead || refusesRoleFirst { throw notFound(path, related: related) }
         let methods = found.isEmpty ? [.get] : found.map(\.route.method)
@@ -33,6 +34,9 @@ struct RouteTable: Sendable {
         guard role < needed else { return }
         if needed == .owner {
             throw APIError(.forbidden, "this needs the Unix socket", hint: "run the command on the gateway")
+        }
+        if needed == .setup {
+            throw APIError(.forbidden, "this needs a set-up link", hint: "run sudo covey web --setup on the gateway")
         }
         throw APIError(
             .forbidden, "this needs the Unix socket or the control token",

@@ -27,20 +27,8 @@ extension Check {
 
     static func uploads(of configuration: GatewayConfiguration, _ account: Account) -> [Check] {
         configuration.uploads.map { upload in
-            let brokers = configuration.brokers.map { broker in
-                var settings = broker.probe(clientID: probeClientID(), timeout: SinkProbe.timeout / 2)
-                // Uploads go to the site's address, not to the broker of this board.
-                settings.host = broker.siteAddress ?? settings.host
-                return (broker.name, settings)
-            }
-            var probe = SinkProbe(
-                check: "upload \(upload.name)", account: account, gateway: configuration.gateway.name,
-                node: configuration.gateway.node ?? NodeID(high: 0, low: 0),
-                brokers: Dictionary(uniqueKeysWithValues: brokers))
-            probe.site = configuration.backendName
-            probe.batch.tags = configuration.tags(of: upload)
-            probe.batch.site = configuration.site?.name.map { ($0, []) }
-            return Check(probe.check) { [probe] in await upload.target.probe(probe) }
+            let probe: SinkProbe = configuration.probe(of: upload, account: account, clientID: probeClientID())
+            return Check(probe.check) { await upload.target.probe(probe) }
         }
     }
 }

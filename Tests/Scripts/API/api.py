@@ -73,10 +73,11 @@ for path, item in description["paths"].items():
         query = urllib.parse.urlencode({name: value for name, value in examples.items() if "{" + name + "}" not in path})
         call = method.upper(), path.format(**examples) + "?" + query, "21.5" if "requestBody" in operation else None
         role = operation["tags"][0]
+        is_privileged = role in ("setup", "socket")
         print(*call[:2])
-        refused = {None: 401, READ[:-1]: 401} | {"read": {}, "control": {READ: 403}, "socket": {READ: 403, CONTROL: 403}}[role]
+        refused = {None: 401, READ[:-1]: 401} | {"read": {}, "control": {READ: 403}}.get(role, {READ: 403, CONTROL: 403})
         for token, status in refused.items():
             assert check(operation, gateway.request(*call, token=token)) == status
-        status = check(operation, gateway.request(*call, token=READ if role == "read" else CONTROL, is_local=role == "socket"))
-        assert status == 200 or role == "socket" and str(status) in operation["responses"], status
+        status = check(operation, gateway.request(*call, token=READ if role == "read" else CONTROL, is_local=is_privileged))
+        assert status == 200 or is_privileged and str(status) in operation["responses"], status
 print("passed")

@@ -4,6 +4,7 @@ package struct ErrorDocument: Document {
     package var hint: String?
     package var code: String?
     package var faults: [String]?
+    package var key: String?
 
     package init() {}
 
@@ -12,5 +13,6 @@ package struct ErrorDocument: Document {
         member.ifPresent("hint", &hint)
         member.ifPresent("code", &code, "For shared state and commands")
         member.ifPresent("faults", &faults, "Those of a site file")
+        member.ifPresent("key", &key, "The field of a set-up form that is wrong")
     }
 }

@@ -38,6 +38,7 @@ package struct WebTokensDocument: Document {
     package var readToken = ""
     package var controlToken = ""
     package var phoneToken: String?
+    package var setupToken: String?
     package var fingerprint = ""
     package var expiry: UnixTime?
 
@@ -53,6 +54,7 @@ package struct WebTokensDocument: Document {
         member("read_token", &readToken)
         member("control_token", &controlToken)
         member("phone_token", &phoneToken)
+        member.ifPresent("setup_token", &setupToken, "Only this gateway accepts it, for an hour")
         member("fingerprint", &fingerprint, "SHA-256 of the certificate")
         member("expires_t", &expiry)
     }

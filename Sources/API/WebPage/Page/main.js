@@ -13,7 +13,7 @@ const VIEWS = new Map([
 /** @type {[string, string, Icon][]} */
 const TABS = [["overview", "Home", "home"], ["alarms", "Alarms", "bell"], ["series", "Charts", "chart"], ["gateways", "Site", "site"], ["more", "More", "more"]];
 
-const route = { name: "", parameters: new URLSearchParams() };
+const route = { name: "", home: "overview", parameters: new URLSearchParams() };
 /**
  * Where each view was scrolled to, so that Back returns to the same card.
  * @type {Map<string, number>}
@@ -43,7 +43,7 @@ function replaceParameters(changes) {
 
 function readRoute() {
   const [name, parameters] = location.hash.slice(1).split(/\?(.*)/s);
-  route.name = VIEWS.has(name) ? name : "overview";
+  route.name = VIEWS.has(name) ? name : route.home;
   route.parameters = new URLSearchParams(parameters);
 }
 

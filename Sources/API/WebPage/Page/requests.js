@@ -3,15 +3,16 @@
 /** @typedef {Record<string, string | number | string[] | null | undefined>} Members */
 
 class RequestError extends Error {
-  /** @param {string} message @param {number} status 0 if there was no answer. */
-  constructor(message, status) {
+  /** @param {string} message @param {number} status 0 if there was no answer. @param {string} key The field of a form that is wrong. */
+  constructor(message, status, key = "") {
     super(message);
     this.status = status;
+    this.key = key;
   }
 }
 
 /** Several sites may be below one host name. */
-const STORAGE_PREFIX = `covey-${location.pathname === "/" ? "" : location.pathname}`;
+const STORAGE_PREFIX = `covey-${location.pathname.replace(/\/setup$/, "/").replace(/^\/$/, "")}`;
 
 /** What this browser keeps between visits. If it refuses storage, the values last until the page is closed. */
 const remembered = {
@@ -62,8 +63,8 @@ async function request(path, { token = remembered.get("token"), ...options } = {
   });
   if (response.headers.has("covey-unsaved")) answers.unsaved += 1;
   if (response.ok) return response;
-  const { error, hint } = await response.json().catch(() => ({ error: `the response has HTTP status ${response.status}` }));
-  throw new RequestError(hint ? `${error} (${hint})` : error, response.status);
+  const { error, hint, key } = await response.json().catch(() => ({ error: `the response has HTTP status ${response.status}` }));
+  throw new RequestError(hint ? `${error} (${hint})` : error, response.status, key);
 }
 
 /** @param {number} milliseconds */

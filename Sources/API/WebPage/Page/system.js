@@ -15,6 +15,7 @@ function flattened(node, parent = "") {
 function moreView(status) {
   const entries = [
     ["limits", "Limits and times", "Adjust alarms and controls, or add an alarm"], ["notifiers", "Notifications", "Get them on this phone, and test them"],
+    ["setup", "Set-up", "Add or change alarms, relays, controls and uploads"],
     ["report", "Monthly report", "Extremes, gaps, consumption and alarms, to print"],
     ["devices", "All devices", "Problems first, with rejected messages"], ["uploads", "Uploads", "What was uploaded, and what is waiting"],
     ["system", "System", "The SD card, brokers and components of this gateway"], ["control", "Commands and shared state", "Any command or key, by its name"],
@@ -22,7 +23,7 @@ function moreView(status) {
   return [
     heading("More", 1),
     element("ul.rows.menu", {}, entries.map(([name, title, detail]) =>
-      element("li", {}, element("a", { href: "#" + name }, element("span", {}, detailed(title, detail)), icon("later"))))),
+      element("li", {}, element("a", { href: VIEWS.has(name) ? "#" + name : name }, element("span", {}, detailed(title, detail)), icon("later"))))),
     accountSection(), note(`Covey ${status.version} on ${status.gateway}, running for ${duration(status.uptime_s * SECOND)}.`),
   ];
 }

@@ -65,6 +65,8 @@ package struct KeyDeclaration: Sendable {
     /// cluster's key can give a site file to every board. So such a key must not name a program, a device file, or a
     /// path other than that of a secret or a certificate. Its ``members`` are allowed with it.
     package let isAllowedInSite: Bool
+    /// `nil` if the set-up in the browser cannot write the key.
+    package let field: FormField?
     /// `nil` for a key that belongs to no group.
     package let sharing: KeyGroup.Use?
     /// `false` if the manual leaves the key out. See ``TableReader/unlist(_:)``.

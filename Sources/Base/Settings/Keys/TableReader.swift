@@ -54,9 +54,11 @@ package final class TableReader {
     /// - Parameter shown: The default in words, if it depends on other keys or on the machine.
     package func value<Value>(
         _ key: String, _ type: ValueType<Value>, default fallback: Value, shown: String? = nil, inSite: Bool = false,
-        _ help: String
+        field: FormField? = nil, _ help: String
     ) -> Value {
-        declare(key, type, shown.map { .optional($0) } ?? .defaulted(type.write?(fallback) ?? ""), inSite: inSite, help)
+        declare(
+            key, type, shown.map { .optional($0) } ?? .defaulted(type.write?(fallback) ?? ""), inSite: inSite,
+            field: field, help)
         let value = read(key, type) ?? fallback
         describe(key, type, value, else: "not set")
         return value
@@ -66,11 +68,12 @@ package final class TableReader {
     ///
     /// - Parameter unset: What holds without the key.
     package func optional<Value>(
-        _ key: String, _ type: ValueType<Value>, unset: String = "none", inSite: Bool = false, _ help: String
+        _ key: String, _ type: ValueType<Value>, unset: String = "none", inSite: Bool = false, field: FormField? = nil,
+        _ help: String
     )
         -> Value?
     {
-        declare(key, type, .optional(unset), inSite: inSite, help)
+        declare(key, type, .optional(unset), inSite: inSite, field: field, help)
         let value = read(key, type)
         describe(key, type, value, else: unset == "none" ? "not set" : unset)
         return value
@@ -80,9 +83,10 @@ package final class TableReader {
     ///
     /// - Parameter example: A value as TOML, for the message about the missing key.
     package func required<Value>(
-        _ key: String, _ type: ValueType<Value>, example: String, inSite: Bool = false, _ help: String
+        _ key: String, _ type: ValueType<Value>, example: String, inSite: Bool = false, field: FormField? = nil,
+        _ help: String
     ) -> Value? {
-        declare(key, type, .required, inSite: inSite, help)
+        declare(key, type, .required, inSite: inSite, field: field, help)
         if !has(key) { reportMissing(key, example: "\(key) = \(example)") }
         let value = read(key, type)
         describe(key, type, value, else: "not set")
@@ -181,14 +185,14 @@ package final class TableReader {
 
     private func declare<Value>(
         _ key: String, _ type: ValueType<Value>, _ presence: @autoclosure () -> KeyDeclaration.Presence, inSite: Bool,
-        _ help: String
+        field: FormField? = nil, _ help: String
     ) {
         if inSite { siteKeys.append(key) }
         guard purpose == .declaring else { return }
         declaration.keys.append(
             KeyDeclaration(
                 name: key, form: type.form(), presence: presence(), help: help, condition: condition,
-                isAllowedInSite: inSite, sharing: sharing))
+                isAllowedInSite: inSite, field: field, sharing: sharing))
     }
 
     private func describe<Value>(_ key: String, _ type: ValueType<Value>, _ value: Value?, else unset: String) {

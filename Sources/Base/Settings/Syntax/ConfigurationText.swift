@@ -50,6 +50,13 @@ package struct ConfigurationText {
                 lines.insert("\(key) = \(value)", at: endOfKeys)
             }
         }
+
+        /// Removes a key whose value has one line, and leaves the comment after that.
+        package mutating func remove(_ key: String) {
+            guard let index: Int = line(of: key) else { return }
+            let comment: Substring = ending(of: lines[index]).drop(while: \.isWhitespace)
+            lines.replaceSubrange(index...index, with: comment.isEmpty ? [] : [String(comment)])
+        }
     }
 
     package var tables = [Table(name: "", lines: [])]
@@ -182,7 +189,7 @@ private func isComment(_ line: String) -> Bool { line.first { !$0.isWhitespace }
 private func header(of line: String) -> String? {
     let text = line.prefix { $0 != "#" }.filter { !$0.isWhitespace && $0 != "\u{FEFF}" }
     guard text.hasPrefix("["), text.hasSuffix("]") else { return nil }
-    package let name = text.filter { $0 != "[" && $0 != "]" }
+    let name = text.filter { $0 != "[" && $0 != "]" }
     return name.first?.isLetter ?? false ? name : nil
 }
 

@@ -108,7 +108,7 @@ extension DeviceConfiguration {
                 "id",
                 .text("string of up to \(Limits.deviceNameBytes) bytes", disclosure: .harmless, read: Names.deviceID),
                 example: #""door""#,
-                inSite: true,
+                inSite: true, field: FormField(.newRelay, "Relay"),
                 "The name of the device. If it contains `{device}`, the entry is a wildcard device, and each sender becomes a separate device."
             )
             let source = table.select("driver", among: drivers, corrections: corrections, "How the device is read.")

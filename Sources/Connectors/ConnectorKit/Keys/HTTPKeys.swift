@@ -18,11 +18,11 @@ extension HTTPSinkConfiguration {
         let type = ValueType(ValueForm("`http://…` or `https://…`", disclosure: .server), read: Address.http)
         let address =
             if let service {
-                table.optional("url", type, inSite: true, service.url)
+                table.optional("url", type, inSite: true, field: FormField(.url, "Address"), service.url)
             } else {
                 table.shared(.http) {
                     table.required(
-                        "url", type, example: "\"\(example)\"", inSite: true,
+                        "url", type, example: "\"\(example)\"", inSite: true, field: FormField(.url, "Address"),
                         "The URL to send requests to. Redirects are not followed.")
                 }
             }
@@ -70,14 +70,14 @@ extension HTTPSinkConfiguration {
                 "headers", Self.headerTable, inSite: true, "Additional headers, such as `{ X-Site = \"north\" }`.")
             ?? []
         tokenFile = table.optional(
-            "token_file", .secretFile, inSite: true,
+            "token_file", .secretFile, inSite: true, field: FormField(.secret, "Token"),
             tokenHelp
                 ?? "The token for the `Authorization` header. The scheme is `Bearer`, or `Token` for the `influx` sink."
         )
         username = table.optional(
-            "username", .text, inSite: true,
+            "username", .text, inSite: true, field: FormField(.text, "User"),
             "The user name for basic authentication. It cannot be combined with `token_file`.")
-        passwordFile = table.optional("password_file", .secretFile, inSite: true, "The password for that user name.")
+        passwordFile = table.optional("password_file", .secretFile, inSite: true, field: FormField(.secret, "Password"), "The password for that user name.")
         let tls = table.tlsFiles(isTLS: isTLS, scheme: "https://")
         caFile = tls?.caFile
         certFile = tls?.certFile

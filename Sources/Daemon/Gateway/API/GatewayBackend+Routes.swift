@@ -9,7 +9,7 @@ import SavedFiles
 extension GatewayBackend {
     var routes: [Route] {
         // A command is saved before it is sent, and its refusal has the status 200 too.
-        (statusRoutes + historyRoutes + ruleRoutes + stateRoutes + siteRoutes + clusterRoutes).map {
+        (statusRoutes + historyRoutes + ruleRoutes + stateRoutes + siteRoutes + setupRoutes + clusterRoutes).map {
             $0.method == .get || $0.path == "/v1/command" ? $0 : reportingUnsavedChanges($0)
         }
     }
@@ -109,6 +109,16 @@ extension GatewayBackend {
             Route(.get, "/v1/web", role: .owner, limit: .own, web.listPhones),
             Route(.post, "/v1/web", role: .owner, limit: .own, web.open),
             Route(.delete, "/v1/web", role: .owner, limit: .own, web.close),
+        ]
+    }
+
+    private var setupRoutes: [Route] {
+        [
+            Route(.get, "/v1/setup", role: .setup, limit: .own, setup.describe),
+            Route(.post, "/v1/setup/undo", role: .setup, limit: .own, setup.undo),
+            Route(.post, "/v1/setup/upload/{name}/test", role: .setup, limit: .own, setup.testUpload),
+            Route(.put, "/v1/setup/{section}/{name}", role: .setup, limit: .own, setup.save),
+            Route(.delete, "/v1/setup/{section}/{name}", role: .setup, limit: .own, setup.remove),
         ]
     }
 

@@ -13,6 +13,7 @@ struct GatewayBackend: Sendable {
     let limits: LimitRoutes
     let uploadService: UploadService
     let web: WebRoutes
+    let setup: SetupRoutes
     let tails: TailHub
     let feed: EventFeed
     let reload: @Sendable (APIRequest) async throws -> APIResponse

@@ -86,7 +86,8 @@ package final class Gateway: Sendable {
             history: history, supervisor: supervisor, devices: devices, brokers: brokers, sinks: uploads.sinks,
             cluster: cluster, commandHub: commandHub, site: site, rules: rules,
             web: WebListener(
-                address: assembly.configuration.api.webListen, credentials: context.buckets.webCredentials),
+                address: assembly.configuration.api.webListen, credentials: context.buckets.webCredentials,
+                setupLink: SetupLink(clock: context.clock)),
             crashes: crashes, files: files,
             instruments: assembly.instruments, card: CardMeter(folder: assembly.configuration.gateway.dataDirectory),
             findings: assembly.storage.findings)
@@ -100,7 +101,7 @@ package final class Gateway: Sendable {
             catalogue: CatalogueRoutes(history: history, task: catalogue),
             limits: limits, uploadService: uploads,
             web: WebRoutes(context: context, listener: status.web, settings: context.buckets.pageSettings),
-            tails: tails,
+            setup: SetupRoutes(site: site, rules: rules, link: status.web.setupLink), tails: tails,
             feed: EventFeed { [status, updates = LiveUpdates()] in await updates.next(from: status, limits) },
             reload: reload)
     }

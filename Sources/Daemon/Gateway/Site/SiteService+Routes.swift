@@ -73,7 +73,7 @@ extension SiteService {
     private func apply(
         _ text: [UInt8], files attachments: [String: [UInt8]], path: String, isForced: Bool,
         from origin: SiteVersion.Key? = nil
-    ) async throws(APIError) -> APIResponse {
+    ) async throws -> APIResponse {
         switch try await files.apply(
             text, files: attachments, path: path, isForced: isForced, isHeld: origin == nil)
         {

@@ -263,8 +263,11 @@ struct BoardSetup {
                 StartedGateway.wait(at: configuration.api.socket, expectsPeer: expectsPeer), expectsPeer: expectsPeer)
         }
         try await adviseOnSensors(configuration)
-        try report.say(
-            runs ? "next: sudo covey web opens the web UI for your phone" : "next: \(ServiceCommand.apply(path))")
+        guard runs else { return try report.say("next: \(ServiceCommand.apply(path))") }
+        guard dialog.isOpen, dialog.agree("Set up alarms, relays and uploads in a browser now?", isProposed: true) else {
+            return try report.say("next: sudo covey web --setup opens the set-up in your browser")
+        }
+        try WebCommand.parse(["--setup", "--socket", configuration.api.socket]).run()
     }
 
     /// Only a `[[broker]]` with a header line can get a login, but TOML has other forms.

@@ -20,6 +20,9 @@ struct WebCommand: ParsableCommand {
     @Flag(help: "Print a link that allows viewing, but no switching or changes.")
     var readOnly = false
 
+    @Flag(help: "Print a link that can also add alarms, relays, controls and uploads, for one hour.")
+    var setup: Bool = false
+
     @Flag(help: "Sign everybody out: make new tokens and a new certificate.")
     var renew = false
 
@@ -54,9 +57,10 @@ struct WebCommand: ParsableCommand {
     func validate() throws {
         let actions = [("--off", off), ("--revoke", revoke != nil), ("--list", list), ("--certificate", certificate)]
             .filter(\.1).map(\.0)
-        if let action = actions.first, actions.count > 1 || readOnly || renew || host != nil || phone != nil {
+        if let action = actions.first, actions.count > 1 || readOnly || setup || renew || host != nil || phone != nil {
             throw ValidationError("\(action) can only be combined with --format and --socket")
         }
+        if setup, readOnly { throw ValidationError("--setup cannot be combined with --read-only") }
         if keepCertificate, !renew { throw ValidationError("--keep-certificate goes with --renew") }
     }
 
@@ -76,7 +80,7 @@ struct WebCommand: ParsableCommand {
                 [
                     "host": host ?? FoundInterface.main?.host, "phone": phone,
                     "read_only": readOnly && phone != nil ? "1" : nil,
-                    "renew": renew ? (keepCertificate ? "tokens" : "1") : nil,
+                    "renew": renew ? (keepCertificate ? "tokens" : "1") : nil, "setup": setup ? "1" : nil,
                 ])
             try printCode(page.document(), to: output)
         }
@@ -111,7 +115,7 @@ struct WebCommand: ParsableCommand {
     private func printCode(_ page: WebTokensDocument, to output: Output) throws {
         let url = publicURL(page) ?? "https://\(host ?? page.host):\(page.port)/"
         let token = page.phoneToken ?? (readOnly ? page.readToken : page.controlToken)
-        let link = "\(url)#token=\(token)"
+        let link = page.setupToken.map { "\(url)setup#token=\(token)&setup=\($0)" } ?? "\(url)#token=\(token)"
         guard !format.isJSON else {
             var json = JSONWriter()
             json.object { json in
@@ -120,6 +124,7 @@ struct WebCommand: ParsableCommand {
                 json.member("link", link)
                 json.member("token", token)
                 json.member("role", readOnly ? "read" : "control")
+                if let setupToken: String = page.setupToken { json.member("setup_token", setupToken) }
                 json.member("fingerprint", page.fingerprint)
             }
             return try output.line(String(decoding: json.bytes, as: UTF8.self))
@@ -166,6 +171,7 @@ struct WebCommand: ParsableCommand {
                 ? "Whoever has this link may see all readings, but cannot change anything."
                 : "Whoever has this link may switch relays and change setpoints; covey web --read-only prints one for guests."
         ]
+        if setup { texts.append("For one hour, it also opens the set-up of alarms, relays, controls and uploads.") }
         if renew { texts.append("The earlier links are no longer valid.") }
         if let end = page.expiry, end < .now {
             texts.append("The certificate has expired: covey web --renew makes a new one.")

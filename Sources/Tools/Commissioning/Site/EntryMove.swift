@@ -54,7 +54,7 @@ package struct EntryMove {
         let devices: [FileEntry] = entries.filter { $0.name.section == "device" }
         let leaving: [FileEntry] = sort(
             entries, by: placement, providedLines: handover?.provided.map { devices[$0].line } ?? [])
-        self.siteText = leaving.isEmpty ? siteText : adding(leaving, to: ConfigurationText(siteText))
+        self.siteText = leaving.isEmpty && replacedBroker == nil ? siteText : adding(leaving, to: ConfigurationText(siteText))
         keepNotifiers(of: site.all + entries, ofBoard: configuration.monitoring.notifiers.defaultNames)
     }
 
@@ -134,11 +134,13 @@ package struct EntryMove {
 
     private mutating func adding(_ entries: [FileEntry], to siteFile: ConfigurationText) -> String {
         var file: ConfigurationText = siteFile
-        // `broker` may be left out only while a file has one broker.
-        for entry in site.all where entries.contains(where: { $0.name.section == "broker" }) {
-            guard let broker: String = entry.broker, let position: Int = siteFile.position(ofHeaderAt: entry.line)
+        // `broker` may be left out only while a file has one broker. The set-up's relays name the board's own.
+        let getsBroker: Bool = entries.contains { $0.name.section == "broker" }
+        for entry in site.all {
+            guard let broker: String = entry.broker, getsBroker || broker == replacedBroker,
+                let position: Int = siteFile.position(ofHeaderAt: entry.line)
             else { continue }
-            file.tables[position].set("broker", to: TOMLText.quoted(broker))
+            file.tables[position].set("broker", to: nameInSite(of: broker))
         }
         // The order matters among the entries of one device, and those of `covey.toml` have come first until now. But
         // the first entry of an id has the settings of the whole device.

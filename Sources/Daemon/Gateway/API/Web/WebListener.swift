@@ -35,11 +35,13 @@ final class WebListener: Sendable {
     }
 
     let address: HostPort
+    let setupLink: SetupLink
     private static let revocation = "revoked"
     private let bucket: BuiltInBucket
     private let current = Mutex(State.closed)
 
-    init(address: HostPort, credentials: BuiltInBucket) {
+    init(address: HostPort, credentials: BuiltInBucket, setupLink: SetupLink) {
+        self.setupLink = setupLink
         self.address = address
         bucket = credentials
     }
@@ -76,11 +78,14 @@ final class WebListener: Sendable {
             guard wanted != served else { continue }
             server?.cancel()
             await server?.value
+            // Whoever signs everybody out, on any gateway, means the set-up link too.
+            if served.credentials.contains(where: { !wanted.credentials.contains($0) }) { setupLink.revoke() }
             served = wanted
             current.withLock { $0 = .closed }
             server = Task {
                 do {
-                    guard let access = try wanted.access() else { return }
+                    guard var access = try wanted.access() else { return }
+                    access.setupToken = { self.setupLink.token }
                     try await serve(access) { self.current.withLock { $0 = .open(wanted) } }
                 } catch {
                     change.yield(.failure(error))

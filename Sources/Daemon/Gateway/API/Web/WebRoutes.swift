@@ -46,6 +46,7 @@ struct WebRoutes: Sendable {
         let renewal = parameters.text("renew")
         let name = parameters.text("phone")
         let mayControl = parameters.text("read_only") == nil
+        let isForSetup: Bool = parameters.text("setup") != nil
         try parameters.finish()
         let host = try pageHost(offered: offered)
         let phone = name.flatMap { PhoneToken(name: $0, mayControl: mayControl) }
@@ -76,6 +77,14 @@ struct WebRoutes: Sendable {
         tokens.readToken = credentials.readToken
         tokens.controlToken = credentials.controlToken
         tokens.phoneToken = grants.phones.first { $0.isNamed(name) && $0.mayControl == mayControl }?.token
+        if isForSetup {
+            // Only this gateway knows the token, and the virtual IP or a proxy may lead to another.
+            tokens.setupToken = listener.setupLink.issue()
+            tokens.host = listener.boundHost ?? offered ?? "localhost"
+            tokens.isSiteAddress = false
+            tokens.publicURL = nil
+            context.logger.notice("a set-up link is valid for \(SetupLink.validity.text)")
+        }
         tokens.fingerprint = credentials.certificate.fingerprint.hexText
         tokens.expiry = UnixTime(Int64(credentials.certificate.validity.to) * 1000)
         return .json(tokens)

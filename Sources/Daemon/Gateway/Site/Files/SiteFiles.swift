@@ -130,10 +130,12 @@ final class SiteFiles: Sendable {
     ///   - path: The name of the file in messages.
     ///   - isForced: `true` accepts a change that interrupts the site.
     ///   - isHeld: `false` gives it to the peers without a trial.
+    ///   - permit: Throws to refuse a configuration without faults. No other version can arrive meanwhile.
     /// - Returns: Its key and its notes; or its faults.
     func apply(
-        _ text: [UInt8], files given: [String: [UInt8]], path: String, isForced: Bool, isHeld: Bool
-    ) async throws(APIError) -> Result<(key: SiteVersion.Key, notes: [String]), ConfigurationErrors> {
+        _ text: [UInt8], files given: [String: [UInt8]], path: String, isForced: Bool, isHeld: Bool,
+        permit: (GatewayConfiguration) throws -> Void = { _ in }
+    ) async throws -> Result<(key: SiteVersion.Key, notes: [String]), ConfigurationErrors> {
         await turn.enter()
         defer { turn.leave() }
         let (machine, local, findLosses) = state.withLock { ($0.machine, $0.local, $0.findLosses) }
@@ -160,6 +162,7 @@ final class SiteFiles: Sendable {
             !site.context.configuration.missingSiteNames.contains { ($0.user, $0.name) == (name.user, name.name) }
         }
         if isHeld, let faults = ConfigurationErrors(path: path, missing: missing) { return .failure(faults) }
+        try permit(new)
         let change = SiteFileChange(from: site.context.configuration, to: new)
         if !isForced, let interruption = change.interruption {
             throw APIError(.conflict, interruption, hint: "--force applies it anyway")
