@@ -503,7 +503,8 @@ paths:
       parameters:
         - { name: above, in: query, schema: { type: number }, example: 0.5, description: 'Likewise below, on_below, off_above, on_above and off_below' }
         - { name: schedule, in: query, schema: { type: string }, description: 'One period of the new schedule; may be repeated' }
-        - { name: series, in: query, schema: { type: string }, description: 'Makes a new alarm, with the next three' }
+        - { name: series, in: query, schema: { type: string }, description: 'Makes a new alarm, with the next four' }
+        - { name: is, in: query, schema: { type: string }, description: 'The name of a state, in place of limits' }
         - { name: notify, in: query, schema: { type: string } }
         - { name: severity, in: query, schema: { enum: [info, warning, critical] } }
         - { name: hold_s, in: query, schema: { type: integer, minimum: 0, maximum: 86400 } }

@@ -126,8 +126,8 @@ function alarmDetail(alarm) {
 function alarmItem(alarm) {
   const reading = findReading(alarm.series ?? ""), title = alarm.alarm ? alarmTitle(alarm.alarm, alarm.series ?? "") : alarm.name;
   const rule = rules.read()?.alarms.find(rule => rule.name === alarm.alarm);
-  const isCurrent = reading && rule && !rule.aggregate && alarm.limit != null && !isStale(reading);
-  const limit = typeof reading?.value === "number" ? `, limit ${amount(alarm.limit, alarm.unit)}` : "";
+  const isCurrent = reading && rule && !rule.aggregate && (alarm.limit != null || rule.is && alarm.value != null) && !isStale(reading);
+  const limit = typeof reading?.value === "number" && alarm.limit != null ? `, limit ${amount(alarm.limit, alarm.unit)}` : "";
   const detail = isCurrent ? `Now ${valueText(reading, reading.value)}${limit}` : alarmDetail(alarm);
   const facts = [detail, `since ${moment(alarm.since_t)}`, alarm.acknowledged_t && `acknowledged ${moment(alarm.acknowledged_t)}`, alarm.silenced && "silenced"];
   const acknowledge = () => perform("acknowledge " + alarm.name, async () => {

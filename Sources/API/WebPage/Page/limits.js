@@ -3,7 +3,7 @@
 /**
  * An alarm or a control.
  * @typedef {Adjustable & {key: string, name: string, subject: string, reading?: Reading, limits: [string, number | null][], isAlarm: boolean,
- *   hasSetpoints?: boolean}} Rule
+ *   hasSetpoints?: boolean, is?: string, on_when?: string}} Rule
  */
 
 const DAY_CHOICES = [["", "Every day"], ["Mon-Fri"], ["Sat-Sun"], ["Mon,Wed,Fri"], ...["Mon", "Tue", "Wed", "Thu", "Fri", "Sat", "Sun"].map(day => [day])];
@@ -100,25 +100,39 @@ function adjustRule(rule) {
 const adjustButton = rule => (rule.adjustable.limits.length > 0 || rule.adjustable.schedule)
   && button("Adjust…", () => whenAllowed(() => adjustRule(rule)), { "aria-label": `Adjust ${plainRule(rule.name)}`, "data-key": "adjust" });
 
+/**
+ * The states of a boolean as rules name them, each with its word for people. False comes first.
+ * @param {Reading} reading
+ */
+const stateChoices = reading => (meaningOf(reading)?.flag_words ?? ["No", "Yes"]).map(word => [word.toLowerCase().replaceAll(" ", "_"), word]);
+
 function addAlarm() {
   const notifiers = rules.value?.notifiers ?? [];
   if (!notifiers.length) return toast("An alarm cannot be added: the configuration has no notifier.", true);
-  const readings = allDevices().flatMap(device => device.readings.filter(reading => typeof reading.value === "number"));
+  const readings = allDevices().flatMap(device => device.readings.filter(reading => typeof reading.value !== "string"));
+  let chosen = readings[0];
   /** @param {Record<string, string>} values */
   const save = values => perform("adjust", async () => {
     const reading = readings[+values.series], name = (values.name.match(/[\p{L}\p{N}_]+/gu) ?? []).join("-");
-    const limits = ["below", "above"].filter(name => values[name].trim()).map(name => ({ name, old: null, value: typedLimit(name, null, values[name]) }));
+    const limits = ["below", "above"].filter(name => values[name]?.trim()).map(name => ({ name, old: null, value: typedLimit(name, null, values[name]) }));
     const numbers = Object.fromEntries(limits.map(({ name, value }) => [name, value]));
-    question([name, numbers], checkLimits(limits) || immediateAlarm(reading, numbers));
-    const { notify, severity, hold_s } = values;
-    await changeRule("alarm/" + name, "PUT", { ...numbers, series: globOf(`${reading.device}/${reading.metric}`), notify, severity, hold_s });
+    const { notify, severity, hold_s, is } = values;
+    const isInState = is === stateChoices(reading)[Number(reading.value)]?.[0] && `${titleOf(reading)} is ${is}, so the alarm would begin`;
+    question([name, numbers, is], is ? isInState : checkLimits(limits) || immediateAlarm(reading, numbers));
+    await changeRule("alarm/" + name, "PUT", { ...numbers, is, series: globOf(`${reading.device}/${reading.metric}`), notify, severity, hold_s });
     return `${plainRule(name)} is saved for the whole site.`;
   });
   const options = readings.map((reading, index) => [String(index), `${titleOf(reading)} (${valueText(reading, reading.value)})`]);
+  /** @param {{target: HTMLSelectElement}} event */
+  const onchange = event => {
+    chosen = readings[+event.target.value];
+    render();
+  };
   openSheet("New alarm", () => form("new-alarm", save,
     field("Name", "name", { required: true, maxlength: 40, autocapitalize: "sentences", placeholder: "such as Too warm" }),
-    choice("Value", "series", options),
-    element("div.pair", {}, limitField("below", null, undefined, false), limitField("above", null, undefined, false)),
+    element("label", { onchange }, "Value", element("select", { name: "series" }, options.map(([value, words]) => element("option", { value }, words)))),
+    typeof chosen?.value === "boolean" ? choice("When it is", "is", stateChoices(chosen), stateChoices(chosen)[Number(!chosen.value)][0])
+      : element("div.pair", { "data-key": "limits" }, limitField("below", null, undefined, false), limitField("above", null, undefined, false)),
     element("div.pair", {}, choice("For at least", "hold_s", [["0", "At once"], ["60", "1 minute"], ["300", "5 minutes"], ["1800", "30 minutes"]], "60"),
       choice("Severity", "severity", SEVERITIES.map(severity => [severity, capitalized(severity)]), "warning")),
     choice("Notify", "notify", notifiers.map(name => [name])), element("button.primary", {}, "Save")));
@@ -135,10 +149,11 @@ function undoButton({ key, is_new_alarm }, name) {
 /** @param {Rule} rule */
 function ruleCard(rule) {
   const adjustment = rules.value?.adjustments.find(({ key }) => key === rule.key), name = plainRule(rule.name), unit = rule.reading?.unit;
+  const state = rule.is ? `When it is ${rule.is}` : rule.on_when && `On when it is ${rule.on_when}`;
   const origin = adjustment && `${adjustment.by ? `by ${adjustment.by} ` : ""}on ${dateAndTime(adjustment.t)}`;
   const installed = adjustment && valuesText(rule.limits.map(([limit, value]) => [limit, adjustment.file.limits[limit] ?? value]), adjustment.file.schedule, unit);
   return element("article.card.rule", { "data-key": rule.key }, heading(name, 3), element("small", {}, rule.subject),
-    element("p", {}, valuesText(rule.limits, rule.schedule, unit) || "Only checks for missing readings"),
+    element("p", {}, [state, valuesText(rule.limits, rule.schedule, unit)].filter(Boolean).join(". ") || "Only checks for missing readings"),
     adjustment && element("small", {}, adjustment.is_new_alarm ? `Created ${origin}.` : `Changed ${origin}. The installer has set: ${installed}.`),
     adjustment?.fault && element("small.warn", {}, `That change is ignored, as ${adjustment.fault}.`),
     element("div.actions", {}, adjustButton(rule) || element("small", {}, rule.hasSetpoints ? "Its limits are on the card of its relay." : "It cannot be changed here."), adjustment && undoButton(adjustment, name)));

@@ -50,8 +50,7 @@ function choicesOf(draft, { input, suggestions }) {
     case "series": return usableReadings(draft.form).map(reading => [seriesValue(draft.form, reading), `${titleOf(reading)} (${valueText(reading, reading.value)})`]);
     case "state": {
       const reading = chosenReading(draft);
-      return reading ? (meaningOf(reading)?.flag_words ?? ["No", "Yes"]).map((word, level) =>
-        [word.toLowerCase().replaceAll(" ", "_"), word + (Number(reading.value) === level ? " (now)" : "")]) : [];
+      return reading ? stateChoices(reading).map(([name, word], level) => [name, word + (Number(reading.value) === level ? " (now)" : "")]) : [];
     }
     case "relay": return [...new Set(relays.value?.map(({ device }) => device))].map(id => [id, nameOf(id)]);
     case "new-relay": return setup.value?.heard_relays.map(({ id, dialect }) => [id, `${nameOf(id)} (${capitalized(dialect)})`]) ?? [];

@@ -1,10 +1,11 @@
+import Catalogue
 package import Model
 
 /// A change that somebody has made to a rule on the page, or an alarm that was made there. It is checked whenever it is
-/// applied, as the configuration may have changed since.
+/// applied, as the configuration may have changed since. It ends when an edit changes a value that it has replaced.
 ///
 /// Stored as one JSON object: `limits`, `schedule`, `file` with those two as the configuration had them, `alarm`, `by`
-/// and `t`.
+/// and `t`. `until_edit` says that an edit ends it.
 package struct Adjustment: Hashable, Sendable {
     package struct Failure: Error, Hashable {
         package let text: String
@@ -32,12 +33,15 @@ package struct Adjustment: Hashable, Sendable {
     /// The settings of an alarm that was made in the web UI, besides its limits. Such an alarm cannot switch a device.
     package struct NewAlarm: Hashable, Sendable {
         package let series: String
+        /// The name of the state that begins it; `nil` if it has limits.
+        package let state: String?
         package let notifier: String
         package let hold: Duration
         package let severity: AlarmRule.Severity
 
-        package init(series: String, notifier: String, hold: Duration, severity: AlarmRule.Severity) {
+        package init(series: String, state: String? = nil, notifier: String, hold: Duration, severity: AlarmRule.Severity) {
             self.series = series
+            self.state = state
             self.notifier = notifier
             self.hold = hold
             self.severity = severity
@@ -49,7 +53,9 @@ package struct Adjustment: Hashable, Sendable {
 
     package let values: Values
     /// The values of the configuration that ``values`` have replaced.
-    package let original: Values
+    package private(set) var original: Values
+    /// `false` for a stored one that has outlasted edits so far. See ``adopting(_:)``.
+    package private(set) var endsWithEdit: Bool = true
     package let newAlarm: NewAlarm?
     /// The name of a phone.
     package let author: String?
@@ -82,11 +88,27 @@ package struct Adjustment: Hashable, Sendable {
             schedule: values.schedule.isEmpty ? [] : rule.schedule?.texts ?? [])
     }
 
+    // MARK: Edits
+
+    /// `true` if the file has changed a value since this has replaced it.
+    package func isSuperseded(in rule: some AdjustableRule) -> Bool {
+        endsWithEdit && newAlarm == nil && Self.counterparts(of: values, in: rule) != original
+    }
+
+    /// Returns it as if it had been made with the present file, so that only a later edit ends it.
+    package func adopting(_ rule: some AdjustableRule) -> Adjustment {
+        var adopted: Adjustment = self
+        adopted.original = Self.counterparts(of: values, in: rule)
+        adopted.endsWithEdit = true
+        return adopted
+    }
+
     // MARK: Applying
 
     package func applied<Rule: AdjustableRule>(to rule: Rule) throws(Failure) -> Rule {
         guard newAlarm == nil else { throw Failure(text: "the configuration has an alarm of that name") }
         guard !rule.leeway.isLocked else { throw Failure(text: "the rule is locked") }
+        guard !isSuperseded(in: rule) else { throw Failure(text: "the file has been edited since") }
         var adjusted = rule
         for (key, value) in values.limits.sorted(by: <) {
             guard rule.numbers[key] != nil else { throw Failure(text: "the rule has no number for \(key)") }
@@ -141,6 +163,12 @@ package struct Adjustment: Hashable, Sendable {
         }
         var rule = AlarmRule(name: name, series: newAlarm.series)
         rule.numbers = values.limits
+        if let state: String = newAlarm.state {
+            guard values.limits.isEmpty, StateNames.isValid(name: state) else {
+                throw Failure(text: "an alarm has either limits or the name of a state")
+            }
+            rule.watch(state: state.lowercased())
+        }
         rule.hold = newAlarm.hold
         rule.severity = newAlarm.severity
         rule.notify = [newAlarm.notifier]
@@ -159,7 +187,10 @@ package struct Adjustment: Hashable, Sendable {
     /// - Parameter rule: As the configuration has it now.
     package func text(beside rule: (any AdjustableRule)?) -> String {
         let origin = (author.map { "by \($0) " } ?? "") + "on \(time.iso8601.prefix(10))"
-        if let newAlarm { return "\(newAlarm.series) with \(values.text) for \(newAlarm.notifier); made \(origin)" }
+        if let newAlarm {
+            let condition: String = newAlarm.state.map { "is = \"\($0)\"" } ?? values.text
+            return "\(newAlarm.series) with \(condition) for \(newAlarm.notifier); made \(origin)"
+        }
         guard let present = rule.map({ Self.counterparts(of: values, in: $0) }), !present.isEmpty else {
             return "\(values.text); set \(origin)"
         }
@@ -179,10 +210,11 @@ extension Adjustment {
         original = Values(json["file"] ?? .null)
         newAlarm = json["alarm"].map { alarm in
             NewAlarm(
-                series: alarm.text("series"), notifier: alarm.text("notify"),
+                series: alarm.text("series"), state: alarm["is"]?.string, notifier: alarm.text("notify"),
                 hold: .seconds(min(max(alarm["hold_s"]?.integer ?? 0, 0), 86_400)),
                 severity: AlarmRule.Severity(rawValue: alarm.text("severity")) ?? .warning)
         }
+        endsWithEdit = json["until_edit"] == .flag(true)
         author = json["by"]?.string
         self.time = UnixTime(time)
     }
@@ -195,10 +227,12 @@ extension Adjustment {
             json.object { original.write(to: &$0) }
             json.member("by", author)
             json.member("t", time.rawValue)
+            if endsWithEdit { json.member("until_edit", true) }
             guard let newAlarm else { return }
             json.key("alarm")
             json.object { json in
                 json.member("series", newAlarm.series)
+                if let state: String = newAlarm.state { json.member("is", state) }
                 json.member("notify", newAlarm.notifier)
                 json.member("hold_s", newAlarm.hold.components.seconds)
                 json.member("severity", newAlarm.severity.rawValue)

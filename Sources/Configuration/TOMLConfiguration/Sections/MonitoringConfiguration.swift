@@ -18,6 +18,11 @@ package struct MonitoringConfiguration: Hashable, Sendable {
         AdjustedRules(alarms: alarms, controls: controls, notifiers: notifiers.map(\.name), adjustments: adjustments)
     }
 
+    /// - Parameter key: Such as `alarm/frost`.
+    package func rule(withKey key: String) -> (any AdjustableRule)? {
+        alarms.first { $0.key == key } ?? controls.first { $0.key == key }
+    }
+
     package var hasRules: Bool { !alarms.isEmpty || !derived.isEmpty || !controls.isEmpty }
 
     /// - Parameter ofPeers: The names of the notifiers that other boards have for such alarms.

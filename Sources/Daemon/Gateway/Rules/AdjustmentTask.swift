@@ -2,6 +2,9 @@ import KeyValue
 import Model
 import Rules
 import SavedFiles
+import SiteVersions
+import Supervision
+import TOMLConfiguration
 
 /// Gives the rules what people have adjusted on the page of any gateway.
 ///
@@ -23,7 +26,37 @@ struct AdjustmentTask: Sendable {
         _ = live.adopt(Self.read(json.members.map { ($0.name, $0.value.string ?? "") }))
     }
 
-    func run() async throws { try await bucket.follow { await update() } }
+    func run() async throws {
+        async let _ = followEdits()
+        try await bucket.follow { await update() }
+    }
+
+    /// Deletes the adjustments that an edit has ended, or they would return with the file's earlier value.
+    private func followEdits() async {
+        let changes: Changes = site.surroundings.configurationChanges()
+        while await changes.next() {
+            let configuration: GatewayConfiguration = live.current
+            for (key, adjustment) in Self.read((try? await bucket.entries()) ?? []) {
+                guard let rule: any AdjustableRule = configuration.monitoring.rule(withKey: key) else { continue }
+                if !adjustment.endsWithEdit, adjustment.newAlarm == nil {
+                    try? await bucket.set(key, to: adjustment.adopting(rule).json)
+                } else if adjustment.isSuperseded(in: rule), hasNewestFile(of: key, since: adjustment.time) {
+                    try? await bucket.set(key, to: nil)
+                    site.surroundings.context.logger.notice("an edit has ended the adjustment of \(key)")
+                }
+            }
+        }
+    }
+
+    /// Returns `false` if the adjustment may have been made with a file that this gateway lacks, or if the edit may
+    /// still be rolled back.
+    private func hasNewestFile(of key: String, since time: UnixTime) -> Bool {
+        guard live.current.siteElements.contains(where: { SetupRoutes.key(of: $0) == key }) else {
+            return site.surroundings.context.channels.names.known.isEmpty
+        }
+        guard let newest: SiteVersion.Header = site.files.machine.versions.first else { return false }
+        return site.files.applied == newest.key && newest.time > time && site.files.trial.held.isEmpty
+    }
 
     func update() async {
         await bucket.refreshCopy { entries in

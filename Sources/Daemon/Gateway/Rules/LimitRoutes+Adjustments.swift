@@ -10,10 +10,7 @@ import TOMLConfiguration
 extension LimitRoutes {
     private static let limitKeys = ["above", "below", "on_below", "off_above", "on_above", "off_below"]
 
-    func configuredRule(_ key: String) -> (any AdjustableRule)? {
-        let monitoring = context.configuration.monitoring
-        return monitoring.alarms.first { $0.key == key } ?? monitoring.controls.first { $0.key == key }
-    }
+    func configuredRule(_ key: String) -> (any AdjustableRule)? { context.configuration.monitoring.rule(withKey: key) }
 
     /// Values that the request does not name stay as they are.
     func adjust(_ request: APIRequest) async throws(APIError) -> APIResponse {
@@ -30,7 +27,7 @@ extension LimitRoutes {
         else {
             throw APIError(.conflict, "several gateways share an alarm only in a site", hint: "add [site]")
         }
-        try await store(adjustment.values.isEmpty ? nil : adjustment, at: key)
+        try await store(adjustment.values.isEmpty && adjustment.newAlarm == nil ? nil : adjustment, at: key)
         context.logger.notice("adjusted \(entry?.text ?? key)")
         return .json(rulesDocument)
     }
@@ -69,7 +66,7 @@ extension LimitRoutes {
             throw APIError(.badRequest, "severity= is info, warning or critical")
         }
         let alarm = Adjustment.NewAlarm(
-            series: series, notifier: parameters.text("notify") ?? "",
+            series: series, state: parameters.text("is"), notifier: parameters.text("notify") ?? "",
             hold: .seconds(try parameters.integer("hold_s", in: 0...86_400) ?? 0), severity: severity)
         try parameters.finish()
         return Adjustment(alarm, limits: values.limits, by: request.author, at: now)

@@ -271,6 +271,7 @@ final class SiteFiles: Sendable {
             if case .withdraw(let keys) = directive { for key in keys { handle(.withdrawn(key)) } }
             state.withLock { [trial] in $0.trial = trial }
             handle(.held(trial.held))
+            site.fileChanges.send()
             if directive != nil { arrivals.offer(()) }
         }
     }
