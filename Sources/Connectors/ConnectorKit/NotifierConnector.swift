@@ -80,7 +80,11 @@ package struct NotificationContent: Sendable {
     /// `true` while an alarm or a fault of which this notifier was told lasts, for monitors that show one state.
     package let hasTrouble: Bool
 
-    package init(_ members: [String: String], hasTrouble: Bool = false) {
+    /// The address of the web UI, with a final slash and without a token; `nil` while that is closed.
+    package let pageURL: String?
+
+    package init(_ members: [String: String], hasTrouble: Bool = false, pageURL: String? = nil) {
+        self.pageURL = pageURL
         self.members = members.sorted(by: <)
         self.hasTrouble = hasTrouble
     }

@@ -122,6 +122,22 @@ function alarmDetail(alarm) {
   return detail.replace(/ at (\d{4}-\d\d-\d\dT[\d:.]+Z)$/, (whole, time) => Date.parse(time) ? ` on ${dateAndTime(Date.parse(time))}` : whole);
 }
 
+/** @param {Alarm} alarm @param {string} title */
+const acknowledge = (alarm, title) => perform("acknowledge " + alarm.name, async () => {
+  alarms.set(await post("v1/alarms/ack", { alarm: globOf(alarm.name) }));
+  return `${title} is acknowledged.`;
+});
+
+/** The alarm that a notification has led to. A link alone acknowledges nothing, as programs open links for previews. */
+function linkedAlarm() {
+  if (!parameter("ack") || !alarms.value) return null;
+  const alarm = activeAlarms().find(({ alarm, series }) => `${alarm}: ${series}` === parameter("ack"));
+  if (!alarm) return note("The alarm of that notification has ended.");
+  const title = alarmTitle(alarm.alarm ?? "", alarm.series ?? "");
+  return !alarm.acknowledged_t && element("p", { "data-key": "linked" },
+    button(`Acknowledge ${title}`, () => whenAllowed(() => acknowledge(alarm, title)), { class: "primary" }));
+}
+
 /** @param {Alarm} alarm */
 function alarmItem(alarm) {
   const reading = findReading(alarm.series ?? ""), title = alarm.alarm ? alarmTitle(alarm.alarm, alarm.series ?? "") : alarm.name;
@@ -130,15 +146,11 @@ function alarmItem(alarm) {
   const limit = typeof reading?.value === "number" && alarm.limit != null ? `, limit ${amount(alarm.limit, alarm.unit)}` : "";
   const detail = isCurrent ? `Now ${valueText(reading, reading.value)}${limit}` : alarmDetail(alarm);
   const facts = [detail, `since ${moment(alarm.since_t)}`, alarm.acknowledged_t && `acknowledged ${moment(alarm.acknowledged_t)}`, alarm.silenced && "silenced"];
-  const acknowledge = () => perform("acknowledge " + alarm.name, async () => {
-    alarms.set(await post("v1/alarms/ack", { alarm: globOf(alarm.name) }));
-    return `${title} is acknowledged.`;
-  });
   return element(`article.alarm.${model.lostAt ? "dim" : toneOf(alarm)}`, { "data-key": alarm.name + alarm.gateway }, icon("bell"),
     element("div.what", {}, element("strong", {}, reading ? element("a", { href: chartLink(reading) }, title) : title),
       alarm.severity === "critical" && badge("bad", "Critical"), element("small", {}, capitalized(facts.filter(Boolean).join(" · ")))),
     alarm.alarm && !model.lostAt && element("div.actions", {},
-      !alarm.acknowledged_t && button("Acknowledge", () => whenAllowed(acknowledge), { "aria-label": `Acknowledge ${title}`, "data-key": "acknowledge" }),
+      !alarm.acknowledged_t && button("Acknowledge", () => whenAllowed(() => acknowledge(alarm, title)), { "aria-label": `Acknowledge ${title}`, "data-key": "acknowledge" }),
       button("Silence…", () => whenAllowed(() => chooseSilence(alarm.name, title)), { "aria-label": `Silence ${title}` })));
 }
 
@@ -188,7 +200,7 @@ function alarmsView() {
   const active = paged(activeAlarms(), 20), others = problems(), events = alarmHistory.read();
   const past = paged(events ?? [], 25, "history");
   return [
-    element("div.title", {}, heading("Alarms", 1), element("a.button", { href: "#limits" }, "Limits and times")),
+    element("div.title", {}, heading("Alarms", 1), element("a.button", { href: "#limits" }, "Limits and times")), linkedAlarm(),
     element("section.stack", { "data-key": "active" }, active.shown.map(alarmItem), active.pager,
       !active.shown.length && note("No alarm is active."), alarms.value?.silences.map(silenceItem)),
     others.length > 0 && element("section.stack", { "data-key": "others" }, heading("Other things that need attention"), others.map(problemItem)),

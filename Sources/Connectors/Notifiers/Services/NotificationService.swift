@@ -55,7 +55,8 @@ enum NotificationService: String, CaseIterable {
             let slash = base.lastIndex(of: "/") ?? base.startIndex
             let members =
                 #""topic":\#(Escaped.json(String(base[slash...].dropFirst()))),"#
-                + #""message":\#(Escaped.json(text)),"priority":\#(level + 2)"#
+                + #""message":\#(Escaped.json(text)),"priority":\#(level + 2),"#
+                + Self.ntfyMembers(of: notification)
             return Self.post(base[...slash] + query, members)
         case .telegram:
             // Without an entity, @names and /commands are recognized even in plain text.
@@ -105,6 +106,20 @@ enum NotificationService: String, CaseIterable {
                     "\(base)?status=\(notification.isDown ? "down" : "up")&msg=\(NotificationTemplate.escaped(text, for: .url))"
             )
         }
+    }
+
+    /// Returns the title, and the links to the web UI. Those have no token, as the server and all subscribers see them.
+    /// The action opens the page, which acknowledges with the token that the phone has.
+    private static func ntfyMembers(of notification: NotificationContent) -> String {
+        var members: [String] = [#""title":\#(Escaped.json(shortened(notification.title)))"#]
+        guard let page: String = notification.pageURL else { return members[0] }
+        members.append(#""click":\#(Escaped.json(page + (notification["alarm"] == nil ? "" : "#alarms")))"#)
+        if notification["state"] == "active", let rule: String = notification.rule {
+            let alarm: String = "\(rule): \(notification["series"] ?? "")"
+            let url: String = Escaped.json(page + "#alarms?ack=" + alarm.percentEncoded())
+            members.append(#""actions":[{"action":"view","label":"Acknowledge","url":\#(url),"clear":true}]"#)
+        }
+        return members.joined(separator: ",")
     }
 
     /// A request that reaches no person, and the statuses that show that the login is right. Without them, it only
@@ -205,4 +220,20 @@ enum NotificationService: String, CaseIterable {
 
 extension NotificationContent {
     fileprivate var isDown: Bool { hasTrouble || self["health"] == "failed" }
+
+    /// The name of the alarm's rule; `nil` for faults, tests and heartbeats.
+    fileprivate var rule: String? { self["alarm"].flatMap { $0.hasPrefix("(") ? nil : $0 } }
+
+    /// Such as `Alarm: frost`.
+    fileprivate var title: String {
+        switch (self["state"], rule) {
+        case ("active", let rule?): "Alarm: \(rule)"
+        case ("active", nil): "Fault"
+        case ("cleared", let rule?): "Cleared: \(rule)"
+        case ("cleared", nil): "Fault ended"
+        case ("test", _): "Test"
+        case (_, let rule?): "Earlier alarm: \(rule)"
+        case (_, nil): self["health"] == nil ? "Earlier fault" : "Heartbeat"
+        }
+    }
 }

@@ -87,7 +87,7 @@ package final class Gateway: Sendable {
             cluster: cluster, commandHub: commandHub, site: site, rules: rules,
             web: WebListener(
                 address: assembly.configuration.api.webListen, credentials: context.buckets.webCredentials,
-                setupLink: SetupLink(clock: context.clock)),
+                setupLink: SetupLink(clock: context.clock), page: context.pageAddress),
             crashes: crashes, files: files,
             instruments: assembly.instruments, card: CardMeter(folder: assembly.configuration.gateway.dataDirectory),
             findings: assembly.storage.findings)

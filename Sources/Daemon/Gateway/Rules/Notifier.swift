@@ -217,7 +217,8 @@ final class Notifier: Sendable {
     }
 
     private func send(_ members: [String: String], for duty: Duty?) async -> NotifierAnswer {
-        let content = NotificationContent(members, hasTrouble: await outbox.hasTrouble(for: self.duty.id))
+        let content = NotificationContent(
+            members, hasTrouble: await outbox.hasTrouble(for: self.duty.id), pageURL: site.context.pageURL)
         var context = site.context.sinkContext
         context.memory = state.withLock(\.memory)
         let answer = await configuration.target.send(content, context)

@@ -7,7 +7,7 @@ import Synchronization
 ///
 /// | key in the bucket | value |
 /// |---|---|
-/// | `TIME RANDOM` | ``WebCredentials`` or a ``PhoneToken`` that were made at this time, in milliseconds |
+/// | `TIME RANDOM` | ``WebCredentials``, a ``PhoneToken`` or a ``PageAddress`` that were made at this time, in milliseconds |
 /// | `TIME revoked` | empty. All earlier credentials are invalid, also those that its gateway did not know |
 ///
 /// Gateways that were separated may each have made credentials. Then all their tokens are valid, and the oldest
@@ -37,10 +37,12 @@ final class WebListener: Sendable {
     let address: HostPort
     let setupLink: SetupLink
     private static let revocation = "revoked"
+    private let page: PageAddress
     private let bucket: BuiltInBucket
     private let current = Mutex(State.closed)
 
-    init(address: HostPort, credentials: BuiltInBucket, setupLink: SetupLink) {
+    init(address: HostPort, credentials: BuiltInBucket, setupLink: SetupLink, page: PageAddress) {
+        self.page = page
         self.setupLink = setupLink
         self.address = address
         bucket = credentials
@@ -99,7 +101,18 @@ final class WebListener: Sendable {
     }
 
     func grants() async throws(APIError) -> Grants {
-        Self.grants(in: try await bucket.entries())
+        let entries: [(key: String, text: String)] = try await bucket.entries()
+        let grants: Grants = Self.grants(in: entries)
+        page.update(from: entries, isOpen: !grants.credentials.isEmpty)
+        return grants
+    }
+
+    /// Records the host of the link that people have got.
+    func record(host: String, now: UnixTime) async throws(APIError) {
+        let old = try await bucket.entries().filter { PageAddress.host(in: $0.text) != nil }
+        guard old.map(\.text) != [PageAddress.entry(for: host)] else { return }
+        try await change(revokes: false, adding: PageAddress.entry(for: host), now: now)
+        for entry in old { try await bucket.set(entry.key, to: nil) }
     }
 
     static func grants(in entries: [(key: String, text: String)]) -> Grants {

@@ -62,6 +62,8 @@ struct WebRoutes: Sendable {
             context.logger.notice("web page has new tokens\(kept == nil ? " and a new certificate" : "")")
         }
         if let phone { try await add(phone) }
+        // The link itself works without this record, as on a full card.
+        try? await listener.record(host: listener.boundHost ?? offered ?? host, now: context.clock.timestamp.wall)
         let grants = try await listener.waitUntilCurrent()
         guard let credentials = grants.credentials.first else {
             throw APIError(.conflict, "another gateway has just closed the web UI", hint: "try again")

@@ -1,0 +1,39 @@
+import Model
+import Settings
+import Synchronization
+import TOMLConfiguration
+
+/// Where people reach the web UI, for the links in notifications. It is kept in memory, as those must not wait for a
+/// disk.
+///
+/// A browser keeps its token for one address, so the link has the one that `covey web` has printed last. The bucket of
+/// the credentials has that as a JSON object with `host`.
+final class PageAddress: Sendable {
+    fileprivate struct State {
+        var isOpen: Bool = false
+        var host: String?
+    }
+
+    fileprivate let state: Mutex<State> = Mutex(State())
+
+    /// - Parameter entries: Those of the bucket, the oldest first.
+    func update(from entries: [(key: String, text: String)], isOpen: Bool) {
+        let host: String? = entries.compactMap { Self.host(in: $0.text) }.last
+        state.withLock { $0 = State(isOpen: isOpen, host: host) }
+    }
+
+    static func host(in text: String) -> String? { JSONValue(text.utf8)?["host"]?.string }
+
+    static func entry(for host: String) -> String { #"{"host":\#(Escaped.json(host))}"# }
+}
+
+extension GatewayContext {
+    /// It ends with a slash; `nil` while the web UI is closed, or its address is unknown.
+    var pageURL: String? {
+        let page: PageAddress.State = pageAddress.state.withLock { $0 }
+        guard page.isOpen else { return nil }
+        let configuration: GatewayConfiguration = configuration
+        let host: String? = configuration.site?.address?.host ?? page.host
+        return configuration.site?.publicURL ?? host.map { "https://\($0):\(configuration.api.webListen.port)/" }
+    }
+}
