@@ -28,6 +28,11 @@ package struct SessionContext: Sendable {
             SeriesMeaning(of: $0, isNumber: $1)
         }
 
+        /// Returns what people have called devices and their metrics.
+        package var names: @Sendable () -> [DeviceID: Catalogue.Names] = { [:] }
+        /// Also returns the name that a device has inherited.
+        package var deviceName: @Sendable (DeviceID) -> String? = { _ in nil }
+
         package init(hasPeers: Bool = false) { self.hasPeers = hasPeers }
     }
 
@@ -47,6 +52,8 @@ package struct SessionContext: Sendable {
     package var ended: @Sendable () async -> Set<Series> = { [] }
     /// Returns `true` for a device that has recently given way to others, so that its retained topics must go.
     package var wasEvicted: @Sendable (DeviceID) -> Bool = { _ in false }
+    /// Returns nothing unless the broker accepts commands.
+    package var controls: @Sendable () async -> [RemoteControl] = { [] }
     package let gateway: String
     /// The gateway's name in topics and ids. It has that of the site if other sites use the broker.
     package var publicName: String

@@ -9,6 +9,7 @@ struct HomeAssistantEntity {
     private let series: Series
     private let kind: Kind
     private let device: String
+    private let deviceName: String
     /// Readable, and by its hash unique for any names.
     let id: String
 
@@ -17,10 +18,11 @@ struct HomeAssistantEntity {
     private static let stateLimit = 255
 
     /// - Parameter gateway: For a device that any gateway may read, `nil` or the name of the site.
-    init(_ series: Series, kind: Kind, gateway: String?) {
+    init(_ series: Series, kind: Kind, gateway: String?, deviceName: String? = nil) {
         self.series = series
         self.kind = kind
         device = Self.name(of: series.device, gateway: gateway)
+        self.deviceName = deviceName ?? device
         let name = device + "\n" + series.metric
         id = name.asIdentifier + "_" + String((name + "\n" + (series.unit ?? "")).stableHash & 0xFFFF_FFFF, radix: 16)
     }
@@ -56,13 +58,18 @@ struct HomeAssistantEntity {
     func configuration(availability: [String], classes found: HomeAssistantClasses.Choice, meaning: SeriesMeaning)
         -> [UInt8]
     {
-        var texts = [
-            "name": meaning.name ?? series.metric, "unique_id": "covey_" + id, "state_topic": stateTopic,
-            "availability_mode": "all",
-        ]
-
+        var texts: [String: String] = ["name": meaning.name ?? series.metric]
         texts["device_class"] = found.device
+        if meaning.role == .diagnostic { texts["entity_category"] = "diagnostic" }
         if kind == .number { (texts["unit_of_measurement"], texts["state_class"]) = (found.unit, found.state) }
+        return configuration(texts, availability: availability) { _ in }
+    }
+
+    /// - Parameter writeOthers: Writes the members that are not strings.
+    func configuration(_ own: [String: String], availability: [String], _ writeOthers: (inout JSONWriter) -> Void)
+        -> [UInt8]
+    {
+        let common: [String: String] = ["unique_id": "covey_" + id, "state_topic": stateTopic, "availability_mode": "all"]
         func write(_ texts: [String: String], _ json: inout JSONWriter) {
             for (key, text) in texts.sorted(by: <) {
                 json.key(key)
@@ -71,13 +78,14 @@ struct HomeAssistantEntity {
         }
         var json = JSONWriter()
         json.object { json in
-            write(texts, &json)
+            write(own.merging(common) { $1 }, &json)
+            writeOthers(&json)
             json.key("availability")
             json.array { json in
                 for topic in availability { json.object { write(["topic": topic], &$0) } }
             }
             json.key("device")
-            json.object { write(["name": device, "identifiers": "covey " + device], &$0) }
+            json.object { write(["name": deviceName, "identifiers": "covey " + device], &$0) }
             json.key("origin")
             json.object { write(["name": "Covey"], &$0) }
         }

@@ -74,6 +74,13 @@ package actor HomeAssistantSink: SessionSink {
     private var withheld: Set<Series> = []
     private let retainedPresences = RetainedPresences()
 
+    /// The retained topics of relays and limits. The payload is `nil` until this connection has published one.
+    private var controlTopics: [String: [UInt8]?] = [:]
+    /// The units of the announced series, by `DEVICE/METRIC`.
+    private var units: [String: String] = [:]
+    /// The names with which the entities were announced.
+    private var names: [DeviceID: Catalogue.Names]
+
     /// Messages that are under way at a time, so that neither each waits for a round trip nor the link's queue
     /// overflows.
     private static let window = 32
@@ -83,6 +90,7 @@ package actor HomeAssistantSink: SessionSink {
         showsEnds: Bool = false
     ) {
         self.showsEnds = showsEnds
+        names = context.traits.names()
         self.classes = classes
         startedAt = context.now()
         self.context = context
@@ -128,6 +136,7 @@ package actor HomeAssistantSink: SessionSink {
     private func forgetShared() { announced = announced.filter { !context.isShared($0.device) } }
 
     private func publishAll() async {
+        controlTopics = controlTopics.mapValues { _ in nil }
         await context.peers.refresh()
         _ = await publish(nil, for: .connection)
     }
@@ -144,8 +153,39 @@ package actor HomeAssistantSink: SessionSink {
         }
     }
 
+    private func announceRenamed() async {
+        let old: [DeviceID: Catalogue.Names] = exchange(&names, with: context.traits.names())
+        guard old != names else { return }
+        let renamed: Set<Series> = announced.filter { old[$0.device] != names[$0.device] }
+        announced.subtract(renamed)
+        _ = await publish(renamed, for: .reading)
+    }
+
+    /// Publishes what has changed about the relays and limits, and deletes the entities of those that are gone.
+    private func publishControls() async {
+        guard link.connectionAge != nil else { return }
+        var wanted: [String: [UInt8]] = [:]
+        for control in await context.controls() {
+            let messages: [String: [UInt8]] = control.messages(
+                as: entity(of: control.series, kind: .text), prefix: prefix, presence: presence, units: units)
+            wanted.merge(messages) { $1 }
+        }
+        let topics: [String] = Set(controlTopics.keys).union(wanted.keys).sorted()
+        for topic in topics where wanted[topic] == nil || controlTopics[topic] != wanted[topic] {
+            guard await retain(wanted[topic] ?? [], at: topic) == .accepted else { return }
+            controlTopics[topic] = wanted[topic].map(Optional.some)
+        }
+    }
+
+    private func entity(of series: Series, kind: HomeAssistantEntity.Kind) -> HomeAssistantEntity {
+        HomeAssistantEntity(
+            series, kind: kind, gateway: owner(of: series.device), deviceName: context.traits.deviceName(series.device))
+    }
+
     private func watchDevices() async {
         await repairRollback()
+        await announceRenamed()
+        await publishControls()
         await turn.enter()
         defer { turn.leave() }
         guard link.connectionAge != nil, !isAvailable.isEmpty else { return }
@@ -175,6 +215,7 @@ package actor HomeAssistantSink: SessionSink {
         }
         for series in series.keys {
             kinds[series] = nil
+            units[series.description] = nil
             published[series] = nil
             isCurrent[series] = nil
             announced.remove(series)
@@ -329,7 +370,7 @@ package actor HomeAssistantSink: SessionSink {
         let kind = kinds[series] ?? HomeAssistantEntity.Kind(item.value)
         kinds[series] = kind
         owners[series.device] = .some(owner)
-        let entity = HomeAssistantEntity(series, kind: kind, gateway: owner)
+        let entity: HomeAssistantEntity = entity(of: series, kind: kind)
         let meaning = context.traits.meaning(series, kind == .number)
         let choice = classes.of(series, kind: kind, meaning: meaning)
         // A peer may have published a newer value, and Home Assistant would take the fall of a counter for a new meter.
@@ -345,6 +386,7 @@ package actor HomeAssistantSink: SessionSink {
         if !earlier.isEmpty { link.offerLatest(earlier) }
         unknown.remove(series)
         if !announced.contains(series) {
+            units[series.description] = series.unit
             var availability = [presence, HomeAssistantEntity.availabilityTopic(of: series.device, gateway: owner)]
             if showsEnds { availability.append(entity.valueAvailabilityTopic) }
             messages.insert(("\(prefix)/\(entity.otherComponent)/covey/\(entity.id)/config", []), at: 0)

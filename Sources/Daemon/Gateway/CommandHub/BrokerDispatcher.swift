@@ -25,6 +25,7 @@ struct BrokerDispatcher: Sendable {
     let actuators: [String: MQTTActuator]
     let commands: CommandService
     let orders: CommandHub.OrderHandler
+    let adjust: CommandHub.AdjustmentHandler
     let files: DataDirectory
     let reject: @Sendable (_ topic: String, _ reason: String) -> Void
 
@@ -109,12 +110,16 @@ struct BrokerDispatcher: Sendable {
             payload: OutcomeDocument(outcome, of: command).json)
     }
 
-    /// An order for the alarms, or an override.
+    /// An order for the alarms, an override, or a new limit.
     private func order(_ words: [String], for device: String, at addressee: String, topic: String) {
         Task {
             let revision = files.revision
             var refusal: OrderRefusal?
-            do throws(CommandRefusal) { refusal = await orders(try RuleOrder(words, for: device)) } catch {
+            do throws(CommandRefusal) {
+                refusal =
+                    device == AdjustmentOrder.device
+                    ? await adjust(try AdjustmentOrder(words)) : await orders(try RuleOrder(words, for: device))
+            } catch {
                 refusal = .invalid(error.description)
             }
             let outcome =
@@ -139,7 +144,7 @@ struct BrokerDispatcher: Sendable {
                 : CommandOutcome(.invalid, "it is wired to \(board): publish to \(commandPrefix(board))\(device)")
             return publish(outcome, of: Command(id: "", device: device, verb: ""), at: addressee)
         }
-        if device == DeviceID.alarms.rawValue || words.first == "override" && words.count > 1 {
+        if [DeviceID.alarms.rawValue, AdjustmentOrder.device].contains(device) || words.first == "override" && words.count > 1 {
             return order(words, for: device, at: addressee, topic: message.topic)
         }
         let answer = { @Sendable (command: Command, outcome: CommandOutcome) in

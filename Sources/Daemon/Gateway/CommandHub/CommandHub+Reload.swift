@@ -3,6 +3,7 @@ import ConnectorKit
 import Drivers
 import Logging
 import MQTTLink
+import Rules
 import StateRuntime
 import Synchronization
 import TOMLConfiguration
@@ -114,7 +115,11 @@ extension CommandHub {
                 $0.value.link === publisher
             },
             commands: commands,
-            orders: { [commands] in await commands.orderHandler($0) }, files: files, reject: reject)
+            orders: { [commands] in await commands.orderHandler($0) },
+            adjust: { [weak self] order in
+                guard let handler = self?.adjustmentHandler.withLock({ $0 }) else { return .invalid("the gateway is starting") }
+                return await handler(order)
+            }, files: files, reject: reject)
     }
 }
 

@@ -24,6 +24,7 @@ final class CommandHub: Sendable {
     typealias Log = @Sendable (Logger.Level, _ source: String, _ text: String) -> Void
     /// Returns why the order was not carried out; `nil` if it was.
     typealias OrderHandler = @Sendable (RuleOrder) async -> OrderRefusal?
+    typealias AdjustmentHandler = @Sendable (AdjustmentOrder) async -> OrderRefusal?
     /// A task for the supervisor.
     typealias Worker = (name: String, run: @Sendable () async throws -> Void)
 
@@ -56,6 +57,8 @@ final class CommandHub: Sendable {
     let commands: CommandService
     let parts = Mutex(Parts())
     let rejections = Atomic(0)
+    /// Gets the limits that arrive by MQTT.
+    let adjustmentHandler: Mutex<AdjustmentHandler?> = Mutex(nil)
     private let audit: AuditTrail
     private let claims: Bucket
     static let noRules: OrderHandler = { _ in .invalid("this gateway has no alarms, notifiers or relays") }

@@ -94,8 +94,10 @@ package final class Gateway: Sendable {
         wanted = Mutex(assembly.configuration)
     }
 
+    private var limits: LimitRoutes { LimitRoutes(context: context, control: commandHub, task: adjustments) }
+
     func makeBackend() -> GatewayBackend {
-        let limits = LimitRoutes(context: context, control: commandHub, task: adjustments)
+        let limits: LimitRoutes = limits
         return GatewayBackend(
             source: status, values: values,
             catalogue: CatalogueRoutes(history: history, task: catalogue),
@@ -117,6 +119,15 @@ package final class Gateway: Sendable {
         await devices.meters.restore()
         catalogue.restore()
         adjustments.restore()
+        // Two limits that arrive together must not each replace the other's adjustment.
+        let turn = AsyncLock()
+        commandHub.adjustmentHandler.withLock { handler in
+            handler = { [weak self] order in
+                await turn.enter()
+                defer { turn.leave() }
+                return await self?.limits.adjust(order)
+            }
+        }
         await rules.restore()
         await brokers.links.twins.connect(rules.runner)
         // Counters of losses are stored. This look tells those of earlier processes from new ones.

@@ -19,6 +19,7 @@ final class GatewayContext: Sendable {
     let buckets: BuiltInBuckets
     let peerValues: PeerValues
     let valueTable: ValueTable = ValueTable()
+    let relayStates: RelayStates = RelayStates()
     let pageAddress: PageAddress = PageAddress()
     let transport: HTTPTransport
     let publishers: Publishers

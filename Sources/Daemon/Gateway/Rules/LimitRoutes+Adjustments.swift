@@ -15,8 +15,31 @@ extension LimitRoutes {
     /// Values that the request does not name stay as they are.
     func adjust(_ request: APIRequest) async throws(APIError) -> APIResponse {
         let key = request.arguments.joined(separator: "/")
+        try await adopt(adjustment(for: key, request), at: key)
+        return .json(rulesDocument)
+    }
+
+    /// Sets a limit that has arrived by MQTT. The broker's clients may set only those with an `adjust_range`.
+    func adjust(_ order: AdjustmentOrder) async -> OrderRefusal? {
+        guard let rule: any AdjustableRule = configuredRule(order.rule), rule.leeway.range != nil else {
+            return .invalid("there is no such rule with an adjust_range")
+        }
+        var values: Adjustment.Values = adjustmentInForce(of: order.rule)?.values ?? .init(limits: [:], schedule: [])
+        values.limits[order.key] = order.value
+        do {
+            try await adopt(Adjustment(values, of: rule, by: "MQTT", at: context.clock.timestamp.wall), at: order.rule)
+        } catch {
+            return .invalid(error.message)
+        }
+        return nil
+    }
+
+    private func adjustmentInForce(of key: String) -> Adjustment? {
+        context.live.adjustedRules.entries.first { $0.key == key && $0.fault == nil }?.adjustment
+    }
+
+    private func adopt(_ adjustment: Adjustment, at key: String) async throws(APIError) {
         var all = context.live.adjustments
-        let adjustment = try adjustment(for: key, request)
         guard all[key] != nil || all.count < Adjustment.limit else {
             throw APIError(.conflict, "\(Adjustment.limit) rules are adjusted already", hint: "undo one of them")
         }
@@ -29,7 +52,6 @@ extension LimitRoutes {
         }
         try await store(adjustment.values.isEmpty && adjustment.newAlarm == nil ? nil : adjustment, at: key)
         context.logger.notice("adjusted \(entry?.text ?? key)")
-        return .json(rulesDocument)
     }
 
     func undoAdjustment(_ request: APIRequest) async throws(APIError) -> APIResponse {
@@ -46,7 +68,7 @@ extension LimitRoutes {
     private func adjustment(for key: String, _ request: APIRequest) throws(APIError) -> Adjustment {
         var parameters = request.parameters
         let now = context.clock.timestamp.wall
-        let earlier = context.live.adjustedRules.entries.first { $0.key == key && $0.fault == nil }?.adjustment
+        let earlier = adjustmentInForce(of: key)
         var values = earlier?.values ?? Adjustment.Values(limits: [:], schedule: [])
         for name in Self.limitKeys { values.limits[name] = try parameters.number(name) ?? values.limits[name] }
         guard let series = parameters.text("series") else {

@@ -36,6 +36,7 @@ final class RuleService: Sendable {
             stored: StoredReadings(history: history), isInCrashLoop: isInCrashLoop)
         _ = reconfigure()
         context.valueTable.connect { [weak runner] in await runner?.shownValues }
+        context.relayStates.connect { [weak runner] in await runner?.engine.relayStates.map(\.state) ?? [] }
         site.files.setLossFinder { [weak self] in await self?.losses(under: $0) ?? [] }
         commandHub.orderHandler = { [weak runner, context] order in
             guard context.configuration.needsRules, let runner else { return .invalid(Self.noRules) }

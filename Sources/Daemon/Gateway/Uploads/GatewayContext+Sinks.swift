@@ -39,6 +39,8 @@ extension GatewayContext {
             let board = names.isOfSite(series.device) ? nil : names.gateway
             return SeriesMeaning(of: series, isNumber: isNumber, declared: catalogue.traits(of: series, on: board))
         }
+        traits.names = { [self] in catalogue.names }
+        traits.deviceName = { [self] in catalogue.name(of: $0) }
         return traits
     }
 
@@ -74,6 +76,7 @@ extension GatewayContext {
         session.site = configuration.backendName(at: broker.name)
         session.publicName = qualifiedName(of: session.gateway, site: session.site)
         session.peers = peers(at: broker.name)
+        session.controls = { [self] in await remoteControls(of: upload, isForSite: false) }
         session.wasEvicted = { [evictedDevices] in evictedDevices.contains($0) }
         session.ended = { [self] in await endedSeries { $0.entry.owner == nil || isShared($0.reading.series.device) } }
         if !isDuty { session.peers.refresh = { [peerValues] in await peerValues.refresh() } }

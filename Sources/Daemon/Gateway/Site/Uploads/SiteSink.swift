@@ -110,6 +110,7 @@ final class SiteSink: SessionSink {
                 && !context.configuration.elements(of: device, in: context.directory).contains { $0.mqtt != nil }
         }
         session.peers = context.peers(at: broker.name)
+        session.controls = { [upload] in await context.remoteControls(of: upload, isForSite: true) }
         session.wasEvicted = { context.evictedDevices.contains($0) }
         session.ended = { [name] in await context.endedSeries { $0.isOfSite || $0.owner.name == name } }
         return session
