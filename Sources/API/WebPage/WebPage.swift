@@ -16,7 +16,9 @@ package struct WebPage: Sendable {
 
     package static var everyday: WebPage { WebPage(scripts: [], style: []) }
     /// The set-up is a second document, so that the everyday page stays light.
-    package static var setup: WebPage { WebPage(scripts: [Files.setup_forms_js, Files.setup_js], style: Files.setup_css) }
+    package static var setup: WebPage {
+        WebPage(scripts: [Files.setup_forms_js, Files.setup_js], style: Files.setup_css)
+    }
 
     package let script: [UInt8]
     package let style: [UInt8]

@@ -33,7 +33,8 @@ package struct SetupDocument: Document {
             member("label", &label)
             member(
                 "input", &input,
-                "text, number, duration, choice, name, series, state, relay, notifier, broker, new-relay, url or secret")
+                "text, number, duration, choice, name, series, state, relay, notifier, broker, new-relay, url or secret"
+            )
             member("need", &need, "required, optional or advanced")
             member("help", &help)
             member.ifPresent("unset", &unset, "What holds without the key")
@@ -55,7 +56,8 @@ package struct SetupDocument: Document {
             member("section", &section)
             member("name", &name)
             member("form", &form, "Null if it cannot be changed here")
-            member("values", &values, "Those in effect. A secret is empty, and a URL has only its server, or ntfy's topic")
+            member(
+                "values", &values, "Those in effect. A secret is empty, and a URL has only its server, or ntfy's topic")
             member("obstacle", &obstacle, "Why it cannot be changed here")
         }
     }

@@ -39,7 +39,9 @@ package struct Adjustment: Hashable, Sendable {
         package let hold: Duration
         package let severity: AlarmRule.Severity
 
-        package init(series: String, state: String? = nil, notifier: String, hold: Duration, severity: AlarmRule.Severity) {
+        package init(
+            series: String, state: String? = nil, notifier: String, hold: Duration, severity: AlarmRule.Severity
+        ) {
             self.series = series
             self.state = state
             self.notifier = notifier

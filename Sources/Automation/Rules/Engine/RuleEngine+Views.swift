@@ -164,7 +164,9 @@ extension RuleEngine {
         let controls = named.flatMap { rule, series in
             let all = series.map { values[$0].compactMap(\.current) } ?? []
             let own = all.filter { $0.source.board == gateway }
-            return (own.isEmpty ? all : own).map { RelayInput(rule, $0, states: rules.states(of: $0.source), at: timestamp) }
+            return (own.isEmpty ? all : own).map {
+                RelayInput(rule, $0, states: rules.states(of: $0.source), at: timestamp)
+            }
         }
         let alarms = facts.index.alarms.compactMap { _, alarm -> RelayInput? in
             guard let demand = alarm.demand, demand.device == device, [nil, gateway].contains(demand.board),

@@ -59,7 +59,8 @@ struct Controller: Sendable {
         guard sign * on <= sign * off else { return .noInput(.limitsReversed) }
         let foundOnAt: Duration? = if case .running(let time) = past { time } else { nil }
         let input = Input(
-            series, scale: limits.state.map(Scale.state) ?? .limits([on, off]), declaredAge: rule.declaredAge, for: relay, foundOnAt: foundOnAt, values, step)
+            series, scale: limits.state.map(Scale.state) ?? .limits([on, off]), declaredAge: rule.declaredAge,
+            for: relay, foundOnAt: foundOnAt, values, step)
         switch (past, input.grace) {
         case (.running, let grace?) where grace.permits({ sign * $0 <= sign * off }): return .keptValue
         case (.idle, .uncertain(let value)) where sign * value >= sign * on: return .keptValue

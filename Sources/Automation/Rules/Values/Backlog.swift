@@ -94,7 +94,9 @@ struct Backlog: Sendable {
                 let entry = tracks[place].episodes[index]
                 tracks[place].episodes[index].count = 0
                 // The alarm itself tells of a violation that lasts.
-                let number: Double? = present.flatMap { entry.rule.number(of: $0, states: states(tracks[place].series)) }
+                let number: Double? = present.flatMap {
+                    entry.rule.number(of: $0, states: states(tracks[place].series))
+                }
                 let lasts = entry.isBeyond && number.map { entry.rule.isViolated(by: $0, isActive: true) } ?? false
                 guard entry.count > (lasts ? 1 : 0), let (last, word) = entry.last else { continue }
                 let detail = entry.rule.detail(of: (last.value, last.unit), word: word, isBeyond: true, isPast: true)

@@ -64,9 +64,10 @@ struct Evaluation: Sendable {
             case .value(let value, let time):
                 oldest = min(oldest ?? time, time)
                 if !comparison.holds(value, against: limit) { failed = failed ?? comparison }
-                let later = values[comparison.series].filter { $0.current?.time == time }.compactMap(\.newest).compactMap { newest in
-                    newest.comparedValue.flatMap { scale.number(of: $0, states: values.states(of: newest.source)) }
-                }
+                let later = values[comparison.series].filter { $0.current?.time == time }.compactMap(\.newest)
+                    .compactMap { newest in
+                        newest.comparedValue.flatMap { scale.number(of: $0, states: values.states(of: newest.source)) }
+                    }
                 if later.contains(where: { !comparison.holds($0, against: limit) }) { doubted = doubted ?? comparison }
             }
         }

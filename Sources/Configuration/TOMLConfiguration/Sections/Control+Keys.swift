@@ -13,17 +13,25 @@ extension ControlRule {
                 "The control's name in `covey status` and in notifications.")
                 ?? "",
             devices: table.required(
-                "device", .list(of: .identifier, limit: Self.relayLimit), example: #""heater""#, inSite: true, field: FormField(.relay, "Relay"),
+                "device", .list(of: .identifier, limit: Self.relayLimit), example: #""heater""#, inSite: true,
+                field: FormField(.relay, "Relay"),
                 "The relay to switch. If you list several, they take turns and act as standbys for each other.")
                 ?? [])
         series = table.optional(
-            "series", .identifier, unset: "only the schedule is used", inSite: true, field: FormField(.series, "Sensor"), "The sensor, as `DEVICE/METRIC`.")
+            "series", .identifier, unset: "only the schedule is used", inSite: true,
+            field: FormField(.series, "Sensor"), "The sensor, as `DEVICE/METRIC`.")
         let onBelow = table.optional(
-            "on_below", .threshold, inSite: true, field: FormField(.number, "On below"), "Switches on below this value, for heating or filling.")
-        let offAbove = table.optional("off_above", .threshold, inSite: true, field: FormField(.number, "Off above"), "Switches off again above this value.")
+            "on_below", .threshold, inSite: true, field: FormField(.number, "On below"),
+            "Switches on below this value, for heating or filling.")
+        let offAbove = table.optional(
+            "off_above", .threshold, inSite: true, field: FormField(.number, "Off above"),
+            "Switches off again above this value.")
         let onAbove = table.optional(
-            "on_above", .threshold, inSite: true, field: FormField(.number, "On above"), "Switches on above this value, for cooling or draining.")
-        let offBelow = table.optional("off_below", .threshold, inSite: true, field: FormField(.number, "Off below"), "Switches off again below this value.")
+            "on_above", .threshold, inSite: true, field: FormField(.number, "On above"),
+            "Switches on above this value, for cooling or draining.")
+        let offBelow = table.optional(
+            "off_below", .threshold, inSite: true, field: FormField(.number, "Off below"),
+            "Switches off again below this value.")
         let state: String? = table.optional(
             "on_when", .stateName, inSite: true, field: FormField(.state, "On when it is"),
             "Switches on in this state of a float or a contact, such as `\"open\"`, and off in the other.")
@@ -36,7 +44,8 @@ extension ControlRule {
             "The relay's state when the sensor, a limit or the time of day is unavailable."
         ).map { $0 == .on }
         longestRun = table.optional(
-            "max_on", .ruleTime, unset: "no limit", inSite: true, field: FormField(.duration, "Longest run", suggestions: ["15 min", "30 min", "1 h", "2 h", "6 h", "12 h"]),
+            "max_on", .ruleTime, unset: "no limit", inSite: true,
+            field: FormField(.duration, "Longest run", suggestions: ["15 min", "30 min", "1 h", "2 h", "6 h", "12 h"]),
             "The maximum continuous run time. If the control reaches it, `covey status` reports a condition.")
         rest =
             table.when(table.has("max_on"), "with `max_on`") {

@@ -51,7 +51,8 @@ package struct NotifierConfiguration: Hashable, Sendable {
     init?(_ table: TableReader) {
         name =
             table.required(
-                "name", .name, example: #""phone""#, inSite: true, field: FormField(.name, "Name"), "The name by which alarms refer to the notifier.")
+                "name", .name, example: #""phone""#, inSite: true, field: FormField(.name, "Name"),
+                "The name by which alarms refer to the notifier.")
             ?? ""
         let variants = notifierConnectors.map { kind in
             Variant<any NotifierConnector>(

@@ -81,7 +81,9 @@ extension TableReader {
 
     /// Reads `schedule` and `time_zone`.
     func schedule(_ help: String) -> Schedule? {
-        let periods = optional("schedule", .list(of: .period, limit: 64), unset: "always", inSite: true, field: FormField(.text, "Times", suggestions: ["06:00-08:00", "Mon-Fri 22:00-02:00"]), help)
+        let periods = optional(
+            "schedule", .list(of: .period, limit: 64), unset: "always", inSite: true,
+            field: FormField(.text, "Times", suggestions: ["06:00-08:00", "Mon-Fri 22:00-02:00"]), help)
         let zone = when(has("schedule"), "with `schedule`") {
             value(
                 "time_zone", .zone(local: findings.localZone), default: findings.localZone, shown: #"`"local"`"#,

@@ -7,9 +7,11 @@ extension AlarmRule {
     init(_ table: TableReader, notifiers: [NotifierConfiguration]) {
         self.init(
             name: table.required(
-                "name", .name, example: #""frost""#, inSite: true, field: FormField(.name, "Name"), "The alarm's name in notifications.") ?? "",
+                "name", .name, example: #""frost""#, inSite: true, field: FormField(.name, "Name"),
+                "The alarm's name in notifications.") ?? "",
             series: table.required(
-                "series", .identifier, example: #""soil-*/temperature""#, inSite: true, field: FormField(.series, "Sensor"),
+                "series", .identifier, example: #""soil-*/temperature""#, inSite: true,
+                field: FormField(.series, "Sensor"),
                 "The series to watch, as a case-sensitive `DEVICE/METRIC` pattern. `covey latest` shows the names.")
                 ?? "")
         table.noteForeignSyntax(in: [series.pattern], key: "series")
@@ -29,11 +31,14 @@ extension AlarmRule {
             "How far the value must move back within its limit before the alarm ends."
         )
         hold = table.value(
-            "hold", .duration(.zero ... .seconds(31 * 86_400)), default: .zero, inSite: true, field: FormField(.duration, "For at least", suggestions: ["1 min", "2 min", "5 min", "15 min", "30 min", "1 h"]),
+            "hold", .duration(.zero ... .seconds(31 * 86_400)), default: .zero, inSite: true,
+            field: FormField(
+                .duration, "For at least", suggestions: ["1 min", "2 min", "5 min", "15 min", "30 min", "1 h"]),
             "How long the value must stay beyond its limit before the alarm begins.")
         let silent: Duration? = table.optional(
             "silent", .duration(.seconds(1) ... .seconds(31 * 86_400), zero: "off"),
-            unset: "a sensor that stops is a fault, at the latest after 25 h", inSite: true, field: FormField(.duration, "Silent for", suggestions: ["15 min", "1 h", "3 h", "1 d"]),
+            unset: "a sensor that stops is a fault, at the latest after 25 h", inSite: true,
+            field: FormField(.duration, "Silent for", suggestions: ["15 min", "1 h", "3 h", "1 d"]),
             "The alarm begins after this time without a reading. With `\"off\"`, silence is never reported.")
         silence = silent == .zero ? nil : silent
         allowsSilence = silent == .zero
@@ -59,7 +64,8 @@ extension AlarmRule {
             "severity", .choice, default: severity, inSite: true, field: FormField(.choice, "Severity"),
             "Sets the notification's priority in services that support priorities.")
         repeatInterval = table.optional(
-            "repeat", .ruleTime, unset: "one notification", inSite: true, field: FormField(.duration, "Remind every", suggestions: ["15 min", "1 h", "4 h", "1 d"]),
+            "repeat", .ruleTime, unset: "one notification", inSite: true,
+            field: FormField(.duration, "Remind every", suggestions: ["15 min", "1 h", "4 h", "1 d"]),
             "Notifies again at this interval until the alarm is acknowledged.")
         escalation =
             table.optional(
@@ -76,7 +82,8 @@ extension AlarmRule {
         notify = table.value(
             "notify", Self.notifierNames,
             default: notifiers.defaultNames.filter { [escalation] in !escalation.contains($0) },
-            shown: "all notifiers without a heartbeat, except fallbacks and those in `escalate`", inSite: true, field: FormField(.notifier, "Notify"),
+            shown: "all notifiers without a heartbeat, except fallbacks and those in `escalate`", inSite: true,
+            field: FormField(.notifier, "Notify"),
             "The notifiers to use. The default takes those of the other file only if its own file has none.")
         command =
             table.optional(
@@ -135,7 +142,9 @@ extension AlarmRule {
         let upper = table.optional(
             "above", .threshold, inSite: true, field: FormField(.number, "Alarm above"),
             "The alarm begins above this value.")
-        let lower = table.optional("below", .threshold, inSite: true, field: FormField(.number, "Alarm below"), "The alarm begins below this value.")
+        let lower = table.optional(
+            "below", .threshold, inSite: true, field: FormField(.number, "Alarm below"),
+            "The alarm begins below this value.")
         table.checkBucket(of: upper, key: "above")
         table.checkBucket(of: lower, key: "below")
         if case .number(let number) = upper { above = number }
@@ -143,7 +152,8 @@ extension AlarmRule {
         aboveKey = upper?.key
         belowKey = lower?.key
         let state: String? = table.optional(
-            "is", .stateName, inSite: true, field: FormField(.state, "Alarm when it is"), "The alarm begins in this state, such as `\"open\"` or `\"wet\"`.")
+            "is", .stateName, inSite: true, field: FormField(.state, "Alarm when it is"),
+            "The alarm begins in this state, such as `\"open\"` or `\"wet\"`.")
         guard let state else { return }
         watch(state: state)
         for key in ["above", "below", "hysteresis", "window"] where table.has(key) {

@@ -56,7 +56,8 @@ package struct UploadConfiguration: Hashable, Sendable {
     /// `nil` if the name or a key that the sink needs is missing or invalid.
     init?(_ table: TableReader) {
         let name = table.required(
-            "name", .name, example: #""cloud""#, inSite: true, field: FormField(.name, "Name"), "The upload's name in `covey status` and in metrics.")
+            "name", .name, example: #""cloud""#, inSite: true, field: FormField(.name, "Name"),
+            "The upload's name in `covey status` and in metrics.")
         let sinks = sinkConnectors.map { sink in
             Variant<any SinkConnector>(
                 name: sink.name, summary: sink.summary, example: sink.example, inSite: sink.isAllowedInSite

@@ -36,7 +36,9 @@ extension GatewayConfiguration {
         }
         for alarm in new.monitoring.alarms {
             let named = alarm.command.prefix(1) + alarm.clearCommand.prefix(1)
-            guard let relay: String = named.first(where: { had.contains($0) && !present.contains($0) }) else { continue }
+            guard let relay: String = named.first(where: { had.contains($0) && !present.contains($0) }) else {
+                continue
+            }
             throw SetupRefusal("the alarm \(alarm.name) switches \(relay)")
         }
     }

@@ -105,7 +105,8 @@ package struct SetupText: Sendable {
             guard form.section != "device" || relay?.id == name else {
                 throw SetupRefusal("no such relay has been heard", at: form.nameKey)
             }
-            let derived: [(String, String)] = HeardRelay.keys.compactMap { key in relay?.settings[key].map { (key, $0) } }
+            let derived: [(String, String)] = HeardRelay.keys.compactMap { key in relay?.settings[key].map { (key, $0) }
+            }
             let strings: [(String, String)] = [(form.nameKey, name)] + form.fixed.map { ($0.key, $0.value) } + derived
             changes = strings.map { ($0, TOMLText.quoted($1)) }
         }
@@ -167,7 +168,8 @@ package struct SetupText: Sendable {
     }
 
     /// Returns the name of the new file. It is one that no entry has, so that no other secret is replaced.
-    private mutating func addSecret(_ secret: String, of entry: ElementName, key: String) throws(SetupRefusal) -> String {
+    private mutating func addSecret(_ secret: String, of entry: ElementName, key: String) throws(SetupRefusal) -> String
+    {
         guard !secret.utf8.contains(where: { $0 < 0x20 }) else { throw SetupRefusal("this must be one line", at: key) }
         let stem: String = Names.isPlain(entry.name) ? "\(entry.section)-\(entry.name)" : entry.section
         let ending: Substring = key.prefix { $0 != "_" }
@@ -197,7 +199,8 @@ package struct SetupText: Sendable {
     }
 
     /// - Parameter changes: The values as TOML. `nil` removes a key, or the whole entry.
-    private mutating func apply(_ changes: [(key: String, value: String?)]?, to entry: ElementName) throws(SetupRefusal) {
+    private mutating func apply(_ changes: [(key: String, value: String?)]?, to entry: ElementName) throws(SetupRefusal)
+    {
         let unsafe = SetupRefusal("\(entry) is written in a way that only sudo covey edit can change")
         let before: TOMLTable? = root
         let old: TOMLTable? = Self.tables(of: entry, in: before).first

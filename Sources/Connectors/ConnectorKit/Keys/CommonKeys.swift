@@ -14,7 +14,8 @@ extension TableReader {
         let (names, meant) = (own + other, own.isEmpty ? other : own)
         let name = value(
             "broker", .identifier.checked("name") { _ in }, default: meant.count == 1 && !has("broker") ? meant[0] : "",
-            shown: "the only broker of its file, or else of the other file", inSite: true, field: FormField(.broker, "Broker"),
+            shown: "the only broker of its file, or else of the other file", inSite: true,
+            field: FormField(.broker, "Broker"),
             "The `name` of a `[[broker]]`.")
         if names.contains(name) || !isComplete && !name.isEmpty { return name }
         let have = names.isEmpty ? "add a [[broker]]" : "available: " + names.joined(separator: ", ")

@@ -77,7 +77,9 @@ extension HTTPSinkConfiguration {
         username = table.optional(
             "username", .text, inSite: true, field: FormField(.text, "User"),
             "The user name for basic authentication. It cannot be combined with `token_file`.")
-        passwordFile = table.optional("password_file", .secretFile, inSite: true, field: FormField(.secret, "Password"), "The password for that user name.")
+        passwordFile = table.optional(
+            "password_file", .secretFile, inSite: true, field: FormField(.secret, "Password"),
+            "The password for that user name.")
         let tls = table.tlsFiles(isTLS: isTLS, scheme: "https://")
         caFile = tls?.caFile
         certFile = tls?.certFile

@@ -59,7 +59,8 @@ extension MQTTOutput {
             "Set this if no other gateway has `commands` for this device. Otherwise the holder of a duty sends them."
         )
         let declared: Duration? = table.optional(
-            "dead_man_timer", timer, unset: "10 min while a rule keeps a Tasmota or Shelly on", inSite: true, field: FormField(.duration, "Switches itself off without a gateway", suggestions: ["off"]),
+            "dead_man_timer", timer, unset: "10 min while a rule keeps a Tasmota or Shelly on", inSite: true,
+            field: FormField(.duration, "Switches itself off without a gateway", suggestions: ["off"]),
             "The device switches itself off after this time, unless a gateway renews the timer. In `verbs`, `{timer}` is replaced by this time in seconds."
         )
         output.declinesTimer = declared == .zero
@@ -175,7 +176,8 @@ extension TableReader {
     func networkRelaySafeLevel() -> Bool {
         shared(.relay) {
             value(
-                "safe", .choice, default: SwitchState.off, inSite: true, field: FormField(.choice, "State when its sensor fails"),
+                "safe", .choice, default: SwitchState.off, inSite: true,
+                field: FormField(.choice, "State when its sensor fails"),
                 "The state of an MQTT or Modbus relay when rules disagree, a control has no usable reading, or an override ends."
             ) == .on
         }

@@ -23,21 +23,27 @@ struct MailNotifier: NotifierConnector {
     init?(_ table: TableReader) {
         let url = table.required(
             "url", ValueType.url.checked("`smtp://HOST[:PORT]` or `smtps://HOST[:PORT]`", Self.checkURL),
-            example: #""smtp://mail.example:587""#, inSite: true, field: FormField(.url, "Mail server", suggestions: ["smtp://mail.example:587"]),
+            example: #""smtp://mail.example:587""#, inSite: true,
+            field: FormField(.url, "Mail server", suggestions: ["smtp://mail.example:587"]),
             "The mail server. `smtp://` uses STARTTLS if `username` or `ca_file` is set.")
         let address = ValueType.text.checked("address", Self.checkAddress)
         let to =
-            table.required("to", .list(of: address), example: #""name@example.org""#, inSite: true, field: FormField(.text, "To"), "The recipients.")
+            table.required(
+                "to", .list(of: address), example: #""name@example.org""#, inSite: true, field: FormField(.text, "To"),
+                "The recipients.")
             ?? []
         account = MailAccount(
             url: url ?? "",
             from: Escaped.header(
                 table.value(
-                    "from", address, default: to.first ?? "", shown: "the first of `to`", inSite: true, field: FormField(.text, "From"), "The sender.")),
+                    "from", address, default: to.first ?? "", shown: "the first of `to`", inSite: true,
+                    field: FormField(.text, "From"), "The sender.")),
             to: to.map(Escaped.header),
-            username: table.optional("username", .text, inSite: true, field: FormField(.text, "User"), "The user name for the mail server."),
+            username: table.optional(
+                "username", .text, inSite: true, field: FormField(.text, "User"), "The user name for the mail server."),
             passwordFile: table.optional(
-                "password_file", .secretFile, inSite: true, field: FormField(.secret, "Password"), "The password for that user name."),
+                "password_file", .secretFile, inSite: true, field: FormField(.secret, "Password"),
+                "The password for that user name."),
             caFile: table.optional(
                 "ca_file", .certificateFile, unset: "the system's CAs", inSite: true,
                 "The CA certificates used to verify the server."))

@@ -45,7 +45,9 @@ struct ServiceNotifier: NotifierConnector {
             "url_file", .secretFile, inSite: true,
             "A file that holds the URL. Use it instead of `url` if the URL is secret.")
         let chat = table.when(service ?? .telegram == .telegram, #"with service = "telegram""#) {
-            table.required("chat", .text, example: #""123456789""#, inSite: true, field: FormField(.text, "Chat"), "The id of the chat.")
+            table.required(
+                "chat", .text, example: #""123456789""#, inSite: true, field: FormField(.text, "Chat"),
+                "The id of the chat.")
         }
         let user = table.when(service ?? .pushover == .pushover, #"with service = "pushover""#) {
             table.required(

@@ -69,7 +69,9 @@ struct HomeAssistantEntity {
     func configuration(_ own: [String: String], availability: [String], _ writeOthers: (inout JSONWriter) -> Void)
         -> [UInt8]
     {
-        let common: [String: String] = ["unique_id": "covey_" + id, "state_topic": stateTopic, "availability_mode": "all"]
+        let common: [String: String] = [
+            "unique_id": "covey_" + id, "state_topic": stateTopic, "availability_mode": "all",
+        ]
         func write(_ texts: [String: String], _ json: inout JSONWriter) {
             for (key, text) in texts.sorted(by: <) {
                 json.key(key)

@@ -21,14 +21,17 @@ struct PostgresUpload: SinkConnector {
     init?(_ table: TableReader) {
         let url = table.required(
             "url", ValueType.url.checked("`postgresql://USER@HOST[:PORT]/DATABASE`", Self.checkURL),
-            example: #""postgresql://covey@127.0.0.1/site""#, inSite: true, field: FormField(.url, "Database", suggestions: ["postgresql://USER@HOST/DATABASE"]),
+            example: #""postgresql://covey@127.0.0.1/site""#, inSite: true,
+            field: FormField(.url, "Database", suggestions: ["postgresql://USER@HOST/DATABASE"]),
             "A libpq connection URI without a password. Outside the local network, the default `sslmode` is `verify-full`."
         )
         tableName = table.value(
             "table", ValueType.identifier.checked("`NAME` or `SCHEMA.NAME`", Self.checkTable), default: "readings",
             inSite: true, field: FormField(.text, "Table"),
             "The table for the readings. It is created if it does not exist.")
-        passwordFile = table.optional("password_file", .secretFile, inSite: true, field: FormField(.secret, "Password"), "The password of the database user.")
+        passwordFile = table.optional(
+            "password_file", .secretFile, inSite: true, field: FormField(.secret, "Password"),
+            "The password of the database user.")
         caFile = table.optional(
             "ca_file", .certificateFile, unset: "the system's CAs", inSite: true,
             "The CA certificates used to verify the server. It makes `verify-full` the default everywhere.")

@@ -144,7 +144,9 @@ struct BrokerDispatcher: Sendable {
                 : CommandOutcome(.invalid, "it is wired to \(board): publish to \(commandPrefix(board))\(device)")
             return publish(outcome, of: Command(id: "", device: device, verb: ""), at: addressee)
         }
-        if [DeviceID.alarms.rawValue, AdjustmentOrder.device].contains(device) || words.first == "override" && words.count > 1 {
+        if [DeviceID.alarms.rawValue, AdjustmentOrder.device].contains(device)
+            || words.first == "override" && words.count > 1
+        {
             return order(words, for: device, at: addressee, topic: message.topic)
         }
         let answer = { @Sendable (command: Command, outcome: CommandOutcome) in

@@ -117,7 +117,9 @@ extension CommandHub {
             commands: commands,
             orders: { [commands] in await commands.orderHandler($0) },
             adjust: { [weak self] order in
-                guard let handler = self?.adjustmentHandler.withLock({ $0 }) else { return .invalid("the gateway is starting") }
+                guard let handler = self?.adjustmentHandler.withLock({ $0 }) else {
+                    return .invalid("the gateway is starting")
+                }
                 return await handler(order)
             }, files: files, reject: reject)
     }

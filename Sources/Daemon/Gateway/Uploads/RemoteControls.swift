@@ -34,11 +34,14 @@ extension GatewayContext {
         var controls: [RemoteControl] = configuration.relayElements.compactMap { element in
             let device = DeviceID(element.id)
             let isOfSite: Bool = names.isOfSite(device)
-            guard !hasTwoSessions || isOfSite == isForSite, !element.id.contains(where: "+#".contains) else { return nil }
+            guard !hasTwoSessions || isOfSite == isForSite, !element.id.contains(where: "+#".contains) else {
+                return nil
+            }
             let state: RelayState? = states.first { $0.device == element.id }
             let kind: RemoteControl.Kind =
                 controlled.contains(element.id)
-                ? .controlledRelay(override: state?.isOverridden == true ? state?.wanted : nil) : .relay(isOn: state?.reported)
+                ? .controlledRelay(override: state?.isOverridden == true ? state?.wanted : nil)
+                : .relay(isOn: state?.reported)
             return RemoteControl(kind, of: device, commandTopic: topic(of: device, isOfSite: isOfSite))
         }
         if isForSite || !hasTwoSessions {

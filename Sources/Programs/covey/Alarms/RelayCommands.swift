@@ -54,7 +54,8 @@ struct RelaysCommand: ParsableCommand {
     /// `control heating: air/temperature is 15.2 °C (12 s ago)`.
     private static func text(ofInput input: RelaysDocument.Input) -> String {
         let unit = input.unit.map { " " + $0 } ?? ""
-        let value: String? = input.state ?? input.value.map { ReadingRow.text(of: .number(Value.number($0).plain)) + unit }
+        let value: String? =
+            input.state ?? input.value.map { ReadingRow.text(of: .number(Value.number($0).plain)) + unit }
         let age = LocalTime.ago(input.time, now: .now)
         return "\(input.rule): \(input.series) \(value.map { "is " + $0 } ?? "has no usable value") (\(age))"
     }

@@ -28,7 +28,8 @@ struct TailCommand: ParsableCommand {
     func run() throws {
         endOnSignal()
         var hasBegun = false
-        var printer = ReadingPrinter(format, to: Output(), terminal: .current, labels: StateLabels(asking: daemon.client))
+        var printer = ReadingPrinter(
+            format, to: Output(), terminal: .current, labels: StateLabels(asking: daemon.client))
         do {
             try reportUnknownPatterns()
             try daemon.client.lines(

@@ -264,7 +264,8 @@ struct BoardSetup {
         }
         try await adviseOnSensors(configuration)
         guard runs else { return try report.say("next: \(ServiceCommand.apply(path))") }
-        guard dialog.isOpen, dialog.agree("Set up alarms, relays and uploads in a browser now?", isProposed: true) else {
+        guard dialog.isOpen, dialog.agree("Set up alarms, relays and uploads in a browser now?", isProposed: true)
+        else {
             return try report.say("next: sudo covey web --setup opens the set-up in your browser")
         }
         try WebCommand.parse(["--setup", "--socket", configuration.api.socket]).run()

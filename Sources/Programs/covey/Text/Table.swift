@@ -89,7 +89,8 @@ struct Table {
         for (index, cell) in cells.enumerated() {
             guard let width = layout.widths[index] else { continue }
             let text: String =
-                layout.keepsEnds.contains(index) ? Self.withoutMiddle(cell.text, width) : Self.fitted(cell, width, layout)
+                layout.keepsEnds.contains(index)
+                ? Self.withoutMiddle(cell.text, width) : Self.fitted(cell, width, layout)
             let space = width - Console.columns(text)
             // No line ends in spaces.
             if text.isEmpty {
@@ -159,7 +160,8 @@ extension Table {
         let least: Int = min(full, columns[index].minWidth ?? .max)
         guard let names: Set<String> = natural.names[index] else { return least }
         let enough: Int? = (least..<full).first { width in
-            Self.areDifferent(names) { cut($0, to: width) } || Self.areDifferent(names) { Self.withoutMiddle($0, width) }
+            Self.areDifferent(names) { cut($0, to: width) }
+                || Self.areDifferent(names) { Self.withoutMiddle($0, width) }
         }
         return enough ?? full
     }

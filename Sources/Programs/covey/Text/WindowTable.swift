@@ -26,7 +26,10 @@ struct WindowTable {
     ]
 
     /// - Parameter aggregates: `nil` for those that fit each series.
-    init(_ aggregates: [Aggregate]?, _ terminal: Terminal, within range: Range<Int64>, now: UnixTime, labels: StateLabels?) {
+    init(
+        _ aggregates: [Aggregate]?, _ terminal: Terminal, within range: Range<Int64>, now: UnixTime,
+        labels: StateLabels?
+    ) {
         self.range = range
         self.labels = aggregates == nil ? labels : nil
         self.aggregates = aggregates ?? []
@@ -40,7 +43,8 @@ struct WindowTable {
     private static func table(_ aggregates: [Aggregate], hasOneGateway: Bool, namesStates: Bool) -> Table {
         // Without its unit and its known share, a number could be misread.
         let values = aggregates.map { aggregate in
-            let title = namesStates && aggregate == .timeOn ? "TIME" : aggregate.rawValue.uppercased().replacing("_", with: " ")
+            let title =
+                namesStates && aggregate == .timeOn ? "TIME" : aggregate.rawValue.uppercased().replacing("_", with: " ")
             return Table.Column.right(title, isOptional: aggregate != .known)
         }
         let names: [Table.Column] = [.names("DEVICE", least: 8), .names("METRIC", least: 8)]

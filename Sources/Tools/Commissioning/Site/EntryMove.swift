@@ -54,7 +54,8 @@ package struct EntryMove {
         let devices: [FileEntry] = entries.filter { $0.name.section == "device" }
         let leaving: [FileEntry] = sort(
             entries, by: placement, providedLines: handover?.provided.map { devices[$0].line } ?? [])
-        self.siteText = leaving.isEmpty && replacedBroker == nil ? siteText : adding(leaving, to: ConfigurationText(siteText))
+        self.siteText =
+            leaving.isEmpty && replacedBroker == nil ? siteText : adding(leaving, to: ConfigurationText(siteText))
         keepNotifiers(of: site.all + entries, ofBoard: configuration.monitoring.notifiers.defaultNames)
     }
 

@@ -195,7 +195,9 @@ struct AlarmEvidence: Sendable {
         if number != nil { becomeLive(at: heardAt) } else { loseValue(at: heardAt, by: rule) }
         let previous: Compared? = mayBeMissed ? compared(change.previous, by: rule) : nil
         guard rule.window != nil else {
-            guard number != nil, let last: Double = self.number(of: change.last?.comparedValue, by: rule) else { return }
+            guard number != nil, let last: Double = self.number(of: change.last?.comparedValue, by: rule) else {
+                return
+            }
             return compare(last, at: heardAt, by: rule, replacing: previous.map { ($0, earlier) }, step)
         }
         if window == nil { window = AlarmWindow(rule, on: source, step) }

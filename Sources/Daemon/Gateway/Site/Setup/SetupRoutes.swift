@@ -83,7 +83,8 @@ struct SetupRoutes: Sendable {
             throw APIError(.notFound, "there is no such upload")
         }
         let account = Account(name: "covey", user: geteuid(), groups: [getegid()])
-        let probe: SinkProbe = configuration.probe(of: upload, account: account, clientID: "covey-\(generatePassword())")
+        let probe: SinkProbe = configuration.probe(
+            of: upload, account: account, clientID: "covey-\(generatePassword())")
         // A probe may block in its library.
         let findings: [Finding] = await Task.detached { await upload.target.probe(probe) }.value
         let failure: String? = findings.first { $0.grade == .problem }.map { finding in
@@ -128,7 +129,9 @@ struct SetupRoutes: Sendable {
                     text.key(atLine: $0, of: entry)
                 }
             }
-            if let made { link.undo = SetupLink.Undo(text: Array(before.text.text.utf8), files: before.files, version: made) }
+            if let made {
+                link.undo = SetupLink.Undo(text: Array(before.text.text.utf8), files: before.files, version: made)
+            }
         } catch let refusal as SetupRefusal {
             let error = ErrorDocument {
                 $0.error = refusal.message
@@ -142,7 +145,8 @@ struct SetupRoutes: Sendable {
         }
         context.logger.notice("the set-up has changed \(entry)")
         var answer: SetupDocument = await document(of: try await base())
-        answer.notes = context.configuration.siteNotes.filter { text.key(atLine: $0.line, of: entry) != nil }.map(Self.text)
+        answer.notes = context.configuration.siteNotes.filter { text.key(atLine: $0.line, of: entry) != nil }.map(
+            Self.text)
         return .json(answer)
     }
 
@@ -156,7 +160,9 @@ struct SetupRoutes: Sendable {
         let changes = site.surroundings.configurationChanges()
         // Removing the last entry is no accident here, and no form can change the virtual IP.
         let result = try await site.files.apply(text, files: files, path: "site file", isForced: true, isHeld: true) {
-            guard newestVersion == version, site.files.applied?.description ?? "" == version else { throw Self.outdated }
+            guard newestVersion == version, site.files.applied?.description ?? "" == version else {
+                throw Self.outdated
+            }
             try context.configuration.checkSetup($0, relaysOfPeers: ofPeers)
         }
         let key: SiteVersion.Key
