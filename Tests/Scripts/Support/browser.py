@@ -11,7 +11,7 @@ from selenium.common import JavascriptException, TimeoutException
 from selenium.webdriver import Keys
 from selenium.webdriver.chrome.service import Service
 
-SIZES = {"phone": (390, 844, 2), "narrow": (320, 640, 1), "desktop": (1280, 800, 1)}
+SIZES = {"phone": (390, 844, 2), "narrow": (320, 640, 1), "desktop": (1440, 900, 1)}
 FIND = """
     const scope = document.querySelector("dialog[open]") ?? document;
     const nameOf = node => (node.ariaLabel ?? (node.labels?.[0] ?? node).innerText).replace(/\\s+/g, " ").trim();

@@ -113,14 +113,6 @@ function stateBeyond(side, limit) {
   return states.length === 1 ? states[0] : null;
 }
 
-/**
- * Gives the word of a state for the numbers in a sentence of the gateway: "Door is 0, below 1" becomes "Door is open".
- * @param {Reading | undefined} reading
- * @param {string} text
- */
-const inStateWords = (reading, text) => typeof reading?.value !== "boolean" ? text
-  : text.replace(/ (is|was) ([01])(, (below|above) [\d.]*\d)?(?![\d.]*\d)/, (_, verb, state) => ` ${verb} ${valueText(reading, state === "1").toLowerCase()}`);
-
 const catalog = {
   /** @type {unknown[]} */
   inputs: [],

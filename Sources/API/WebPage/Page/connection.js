@@ -100,7 +100,10 @@ function watchdog(attempt, milliseconds) {
 function updateStatus(status) {
   /** @param {Status} status */
   const members = status => status.peers.map(peer => peer.name + peer.state).join();
-  if (model.status && JSON.stringify(status.alarms) !== JSON.stringify(model.status.alarms)) alarms.expire();
+  if (model.status && JSON.stringify(status.alarms) !== JSON.stringify(model.status.alarms)) {
+    alarms.expire();
+    glances.expire(2 * SECOND);
+  }
   if (model.status && members(status) !== members(model.status)) {
     gateways.expire();
     site.expire();

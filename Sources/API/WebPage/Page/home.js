@@ -3,8 +3,8 @@
 const CARDS_PER_PAGE = 60;
 /** A place with more cards gets the whole width of a desktop. Smaller ones stand side by side. */
 const CARDS_OF_SMALL_PLACE = 4;
-/** @type {[RegExp, Icon][]} By the quantity or the metric of a card's first value. */
-const DEVICE_ICONS = [[/temperature/, "thermometer"], [/humidity|moisture|water|rain|precipitation|volume/, "drop"], [/power|energy|voltage|current/, "bolt"], [/contact|open/, "door"]];
+/** @type {[RegExp, Icon][]} By the quantity or the name of a card's first value. */
+const DEVICE_ICONS = [[/temperature/, "thermometer"], [/humidity|moisture|water|level/, "drop"], [/power|energy/, "bolt"], [/door/, "door"]];
 
 /** @type {Resource<API.Chart>} */
 const todaysUse = new Resource("today's consumption", 2 * MINUTE, path => loadChart(path));
@@ -72,7 +72,7 @@ function deviceCard(device, today) {
   const shown = [...new Set([...cardValues(device), ...device.readings.filter(hasAlarm)])].filter(isFirstTariff);
   const rest = device.readings.filter(reading => !shown.includes(reading) && (!relay || reading.metric !== "switched")).length;
   const age = !relay && (shown.length ? ago(lastHeard(device)) : "No readings yet");
-  const subject = shown[0] && (meaningOf(shown[0])?.quantity ?? shown[0].metric);
+  const subject = shown[0] && `${meaningOf(shown[0])?.quantity} ${labelOf(shown[0])}`.toLowerCase();
   const symbol = relay ? "power" : DEVICE_ICONS.find(([pattern]) => pattern.test(subject))?.[1] ?? "gauge";
   return element(`article.card.device.${controls.length ? "wide" : ""}.${relay?.reported === "on" && !model.lostAt ? "running" : ""}`, { "data-key": device.id + "\n" + device.gateway },
     heading(element("a", { href: deviceLink(device) }, icon(symbol), device.name), 3),
@@ -94,15 +94,14 @@ function cardSections(devices, summary) {
   const switched = new Set(relays.value?.map(relay => relay.device));
   /** @param {Device} device */
   const rank = ({ id }) => switched.has(id) ? controlsOf(id).length ? -1 : 1 : 0;
-  const found = devices.filter(device => (!chosen || device.settings.group === chosen) && matches(device.searchText)).sort((one, other) => rank(one) - rank(other));
-  const favourites = new Set(found.filter(device => device.settings.favourite && !chosen)), listed = new Set(found.filter(device => !favourites.has(device)));
+  /** @param {Device[]} members @param {boolean} areFavourites */
+  const listed = (members, areFavourites) => members.filter(({ settings, searchText }) => (settings.favourite && !chosen) === areFavourites && matches(searchText))
+    .sort((one, other) => rank(one) - rank(other));
   const places = placesOf(devices);
   const sections = [
-    { title: "Favourites", members: [...favourites], subject: undefined },
-    ...places.filter(({ name }) => !chosen || name === chosen).map(({ name, members, subject }) => ({
-      title: name || (hasSections ? "Other devices" : "Devices"), subject: filter ? undefined : subject,
-      members: members.filter(device => listed.has(device)).sort((one, other) => rank(one) - rank(other)),
-    })),
+    { title: "Favourites", members: listed(devices, true), subject: undefined },
+    ...places.filter(({ name }) => !chosen || name === chosen).map(({ name, members, subject }) =>
+      ({ title: name || (hasSections ? "Other devices" : "Devices"), members: listed(members, false), subject: filter ? undefined : subject })),
   ];
   const { shown, pager } = paged(sections.flatMap(({ members }) => members), CARDS_PER_PAGE), onPage = new Set(shown);
   // A site with one page of cards asks for all its meters and charts, so that a search needs no request.
@@ -125,15 +124,15 @@ function groupChips(devices) {
     button(group || "All", () => replaceParameters({ group, page: null }), { "aria-pressed": String(group === parameter("group")), "data-key": group })));
 }
 
-/** The most urgent things. A phone shows two, so that its first screen has room for a card. */
+/** The most urgent things. A phone shows two, or three without an alarm's buttons, so that its first screen has room for a card. */
 function homeNotices() {
-  const active = activeAlarms(), others = problems(), missed = missedAlarms(), room = isNarrow() ? 2 : 3;
+  const active = activeAlarms(), others = problems(), missed = missedAlarms(), room = isNarrow() && active.length ? 2 : 3;
   // A fault has its line beside any number of alarms, as it may be their cause.
   const shownAlarms = active.slice(0, room - Math.min(1, others.length)), shownOthers = others.slice(0, room - shownAlarms.length);
   const count = active.length + others.length, rest = count - shownAlarms.length - shownOthers.length;
   return [
-    ...shownAlarms.map(alarmItem), ...shownOthers.map(problemItem), missed.length > 0 && missedItem(missed, count + missed.length > room),
-    rest > 0 && element("a.more", { href: "#alarms" }, `Show ${number(rest)} more`),
+    ...shownAlarms.map(alarmItem), ...shownOthers.map(problemItem), rest > 0 && element("a.more", { href: "#alarms" }, `Show ${number(rest)} more`),
+    missed.length > 0 && missedItem(missed, count + missed.length > room),
   ].filter(Boolean);
 }
 
@@ -148,7 +147,7 @@ function homeView() {
   const isReady = latest.value && [sharedSettings, meanings, rules, relays].every(resource => resource.value || resource.error);
   // It adds the devices that have never reported, which need not delay the first view.
   if (isReady) deviceCounts.read();
-  const all = allDevices(), devices = all.length > 1 ? all.filter(hasCard) : all.filter(device => !isHidden(device));
+  const devices = allDevices().filter(hasCard);
   const summary = isReady && !parameter("filter") && !parameter("group") && morningCard(devices), isSummaryLater = isNarrow() && urgent.length > 0;
   return [
     model.lostAt ? element("h1.verdict.dim", {}, icon("dim"), "Last known state") : element(`h1.verdict.${tone}`, {}, icon(tone), text),

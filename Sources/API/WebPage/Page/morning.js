@@ -48,7 +48,7 @@ const crossingOf = ({ began, reading }) => typeof reading?.value === "number" ? 
 function missedDetail(alarm, trace) {
   const { began, reading } = alarm, [, first, side, limit] = crossingOf(alarm) ?? [], isLow = side === "below";
   const extreme = isLow ? trace?.lowest : trace?.highest, factor = (reading && meaningOf(reading)?.display_factor) ?? 1;
-  if (!reading || !extreme || (extreme.value < +first * factor) !== isLow) return inStateWords(reading, alarmDetail(began)).replace(" is ", " was ");
+  if (!reading || !extreme || (extreme.value < +first * factor) !== isLow) return alarmDetail(began).replace(" is ", " was ");
   return `${labelOf(reading)} ${isLow ? "fell" : "rose"} to ${amount(rounded(extreme.value), trace?.unit)}, ${side} ${number(+limit * factor)}`;
 }
 

@@ -84,12 +84,12 @@ function glancePlot(trace, { clientWidth: width, clientHeight: height }) {
 
 /** @param {Reading} reading @param {Trace | undefined} trace */
 function glanceCard(reading, trace) {
-  const key = "chart " + seriesKey(reading, reading.gateway), title = titleOf(reading);
+  const key = "chart " + seriesKey(reading, reading.gateway), title = typeof reading.value === "boolean" ? subjectOf(reading) : titleOf(reading);
   const box = document.querySelector(`[data-key="${CSS.escape(key)}"] .plot`);
   // The box has a size only after its first rendering.
   if (!box) renderSoon();
-  const range = trace && (trace.kind === "flag" ? `${stateTimeLabel(trace.series)} ${runTime(notableTime(trace))}` : summaryText(trace));
-  return element("a.card.glance", { href: chartLink(reading), "data-key": key, "aria-label": `Chart of ${title}` },
+  const range = trace && (trace.kind === "flag" ? `${stateTimeLabel(trace.series).toLowerCase()} ${runTime(notableTime(trace))}` : summaryText(trace));
+  return element(`a.card.glance.${hasAlarm(reading) ? "alarming" : ""}`, { href: chartLink(reading), "data-key": key, "aria-label": `Chart of ${title}` },
     element("div.title", {}, heading(title, 3), element(`span.value.${isStale(reading) ? "stale" : ""}`, {}, displayText(reading, roughly))),
     element("div.plot", {}, trace && (trace.steps.length ? box && glancePlot(trace, box) : note("No readings in the last 24 hours."))),
     element("div.totals", {}, trace && trace.steps.length > 0 && [element("span", {}, "24 h: ", range), runsKey(trace)]));

@@ -91,7 +91,7 @@ function unbrokenRuns(steps) {
 }
 
 /** @param {Trace} trace @param {TimeScale} scale @param {(value: number) => number} y */
-function traceShapes({ series, kind, steps, hasEdges }, { x, since }, y) {
+function traceShapes({ series, kind, steps, hasEdges, runs: relayRuns }, { x, since }, y) {
   /** @param {Step} step */
   const bar = ({ t, end_t, value }) => {
     const margin = Math.min(2, (x(end_t) - x(t)) / 8);
@@ -106,7 +106,8 @@ function traceShapes({ series, kind, steps, hasEdges }, { x, since }, y) {
   const stairs = run => run.map(step => `${x(Math.max(since, step.t))} ${y(step.value)}H${x(step.end_t)}`).join("L");
   const runs = unbrokenRuns(steps), isHeld = hasEdges || meaningOf(series)?.kind === "held";
   return [
-    path("band", runs.map(run => hasEdges ? `M${stairs(run)}V${y(+!notableState(series))}H${x(Math.max(since, run[0].t))}z`
+    // The area of a flag would hide the runs of its relay.
+    !(hasEdges && relayRuns?.length) && path("band", runs.map(run => hasEdges ? `M${stairs(run)}V${y(+!notableState(series))}H${x(Math.max(since, run[0].t))}z`
       : `M${points(run, "highest")}L${points([...run].reverse(), "lowest")}z`)),
     path("line", runs.map(run => "M" + (isHeld ? stairs(run) : points(run, "value")))),
     // A line of one point would not be seen.
@@ -178,7 +179,7 @@ function panel(members, all, scale, top, height, cursor) {
   const [first] = members, isFlag = first.kind === "flag", { left, right, x } = scale;
   const isCounted = first.kind === "counter";
   const values = members.flatMap(trace => trace.steps.flatMap(step => isCounted ? [0, step.value] : [step.lowest ?? step.value, step.highest ?? step.value]));
-  const low = Math.min(...values), high = Math.max(...values), reach = 1.5 * (high - low);
+  const low = Math.min(...values), high = Math.max(...values), reach = (height < 160 ? 0.6 : 1.5) * (high - low);
   // The distant limit of an alarm would flatten the line. The legend names it all the same.
   const limits = isFlag || isCounted || !values.length ? [] : [...new Map(members.flatMap(trace => limitsOf(trace.series)).map(limit => [limit.label, limit])).values()]
     .filter(({ value, relay }) => relay || value >= low - reach && value <= high + reach);

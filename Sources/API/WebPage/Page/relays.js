@@ -28,24 +28,20 @@ function relayExplanation({ device, reported, wanted, reason, obstacle, protecti
 }
 
 /**
- * Replaces the ids of a relay's series in a sentence of the gateway with the names that people have given them.
- * @param {Relay} relay
+ * Replaces the ids of series in a sentence of the gateway with the names that people have given them.
  * @param {string} text
  */
-function withNames({ device, inputs }, text) {
-  const ids = new Set([...inputs, ...controlsOf(device)].map(({ series }) => series));
-  return text.replace(/[^\s(]+\/[^\s,)]+/g, id => {
-    const reading = ids.has(id) && findReading(id);
-    return reading ? subjectOf(reading) : id;
-  });
-}
+const withNames = text => text.replace(/[^\s(]+\/[^\s,)]+/g, id => {
+  const reading = findReading(id);
+  return reading ? subjectOf(reading) : id;
+});
 
 /** @param {Device} device @param {Relay} relay */
 function relaySwitch(device, relay) {
   const isDoubtful = relay.obstacle || relay.wanted && relay.wanted !== relay.reported;
   return element("div.relay", {},
     element("div.what", {}, element(`span.value.${model.lostAt ? "stale" : ""}`, {}, capitalized(relay.reported ?? "unknown")),
-      element(`small.${isDoubtful ? "warn" : ""}`, {}, withNames(relay, relayExplanation(relay)))),
+      element(`small.${isDoubtful ? "warn" : ""}`, {}, withNames(relayExplanation(relay)))),
     button(null, () => whenAllowed(() => chooseState(device, relay)), {
       class: "switch" + (relay.reported && !model.lostAt ? "" : " unknown"), role: "switch", "aria-checked": String(relay.reported === "on"),
       "aria-label": device.name + (relay.reported ? "" : ", state unknown"), "aria-busy": String(pendingActions.has("relay " + device.id)),
