@@ -92,7 +92,7 @@ Longer checks:
   make soak              load for MINUTES=30 with faults, and a result
   make modbus-soak       an hour on a Modbus line with late, damaged and missing answers
   make spreadsheets      opens the files of covey query in LibreOffice, in German and in English
-  make test-statistics   compares averages, consumption and units with Home Assistant's; needs micromamba
+  make test-statistics   compares statistics and units with Home Assistant's, and lets it switch relays; needs micromamba
 
 Packages and documentation:
   make release           the installed program, static Swift, stripped
@@ -357,6 +357,7 @@ test-statistics: test-program
 	"$(HOME_ASSISTANT)/bin/python" -m pip install -q homeassistant==2026.12.3 SQLAlchemy fnv-hash-fast psutil-home-assistant paho-mqtt
 	"$(HOME_ASSISTANT)/bin/python" -Bu Tests/Scripts/Tools/home_assistant.py "$(TESTED)/covey"
 	"$(HOME_ASSISTANT)/bin/python" -Bu Tests/Scripts/Tools/home_assistant_units.py "$(TESTED)/covey"
+	"$(HOME_ASSISTANT)/bin/python" -Bu Tests/Scripts/Tools/home_assistant_controls.py "$(TESTED)/covey"
 
 IMAGES ?= 1000000
 

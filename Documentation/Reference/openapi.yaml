@@ -1076,6 +1076,7 @@ components:
         hint: { type: string }
         code: { type: string, description: 'For shared state and commands' }
         faults: { type: array, items: { type: string }, description: 'Those of a site file' }
+        key: { type: string, description: 'The field of a set-up form that is wrong' }
     Forgotten:
       type: object
       required: [forgotten, node]
@@ -1309,6 +1310,7 @@ components:
         rule: { type: string }
         series: { type: string }
         value: { type: [number, 'null'] }
+        state: { type: string, description: 'The name of the state, if the value is not a number' }
         unit: { type: [string, 'null'] }
         t: { type: integer, description: 'When the value was last known to hold' }
     RelaysRelay:
@@ -1483,6 +1485,7 @@ components:
         series: { type: string }
         above: { type: [number, 'null'] }
         below: { type: [number, 'null'] }
+        is: { type: string, description: 'The state that begins it, in place of limits' }
         except: { type: array, items: { type: string } }
         silent_s: { type: [integer, 'null'] }
         aggregate: { type: [string, 'null'] }
@@ -1503,6 +1506,7 @@ components:
         next_t: { type: [integer, 'null'] }
         adjustable: { $ref: '#/components/schemas/RulesAdjustable' }
         limits: { type: array, items: { $ref: '#/components/schemas/RulesLimit' } }
+        on_when: { type: string, description: 'The state in which its relay is on, in place of limits' }
     RulesFileValues:
       type: object
       required: [limits, schedule]
@@ -1525,6 +1529,52 @@ components:
         token: { enum: ['valid', 'wrong', 'none'], description: 'A listener without a read token answers with any' }
         name: { type: [string, 'null'], description: 'That of the phone whose token it is' }
         now_t: { type: integer }
+    Setup:
+      type: object
+      required: [version, can_undo, forms, entries, heard_relays, brokers, notes]
+      properties:
+        version: { type: string, description: 'That of the site file, which each change must name; empty without one' }
+        can_undo: { type: boolean }
+        forms: { type: array, items: { $ref: '#/components/schemas/SetupForm' } }
+        entries: { type: array, items: { $ref: '#/components/schemas/SetupEntry' } }
+        heard_relays: { type: array, items: { $ref: '#/components/schemas/SetupRelay' }, description: 'The relays that can be added' }
+        brokers: { type: array, items: { type: string } }
+        notes: { type: array, items: { type: string }, description: 'The warnings about the entry that was just saved' }
+    SetupEntry:
+      type: object
+      required: [section, name, form, values, obstacle]
+      properties:
+        section: { type: string }
+        name: { type: string }
+        form: { type: [string, 'null'], description: 'Null if it cannot be changed here' }
+        values: { type: object, additionalProperties: { type: string }, description: 'Those in effect. A secret is empty, and a URL has only its server, or ntfy''s topic' }
+        obstacle: { type: [string, 'null'], description: 'Why it cannot be changed here' }
+    SetupField:
+      type: object
+      required: [key, label, input, need, help, suggestions]
+      properties:
+        key: { type: string }
+        label: { type: string }
+        input: { type: string, description: 'text, number, duration, choice, name, series, state, relay, notifier, broker, new-relay, url or secret' }
+        need: { type: string, description: 'required, optional or advanced' }
+        help: { type: string }
+        unset: { type: string, description: 'What holds without the key' }
+        initial: { type: string, description: 'For a new entry' }
+        suggestions: { type: array, items: { type: string } }
+    SetupForm:
+      type: object
+      required: [id, section, title, fields]
+      properties:
+        id: { type: string }
+        section: { type: string }
+        title: { type: string }
+        fields: { type: array, items: { $ref: '#/components/schemas/SetupField' } }
+    SetupRelay:
+      type: object
+      required: [id, dialect]
+      properties:
+        id: { type: string }
+        dialect: { type: string }
     Site:
       type: object
       required: [is_site, name, address, address_holders, address_awaits_packet, needs_setup, setting_up, on_trial, withdrawn, withdrawn_because, address_moved_t, versions, gateways, duties]
@@ -1771,6 +1821,11 @@ components:
         gateway: { type: string }
         log: { type: string }
         pending: { type: integer }
+    UploadTest:
+      type: object
+      required: [failure]
+      properties:
+        failure: { type: [string, 'null'], description: 'Null for success' }
     Version:
       type: object
       required: [version]
@@ -1804,5 +1859,6 @@ components:
         read_token: { type: string }
         control_token: { type: string }
         phone_token: { type: [string, 'null'] }
+        setup_token: { type: string, description: 'Only this gateway accepts it, for an hour' }
         fingerprint: { type: string, description: 'SHA-256 of the certificate' }
         expires_t: { type: [integer, 'null'] }

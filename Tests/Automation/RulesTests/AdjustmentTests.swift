@@ -56,20 +56,29 @@ import Testing
         #expect(try Self.fault(rule, ["below": 3]) == "the rule is locked")
     }
 
-    @Test func `a later file keeps its other values, and is named beside the adjustment`() throws {
+    @Test func `an edit ends an adjustment only by changing its value`() throws {
         var rule = Self.watering
         let adjustments = [rule.key: try Self.change(rule, ["on_below": 25, "off_above": 40])]
-        rule.numbers = ["on_below": 28, "off_above": 45]
-        var rules = AdjustedRules(alarms: [], controls: [rule], notifiers: [], adjustments: adjustments)
-        #expect(rules.controls[0].numbers == ["on_below": 25, "off_above": 45])
-        #expect(
-            rules.entries.map(\.text) == [
-                "control watering: on_below = 25, where the file has on_below = 28; set by Anna on 1970-01-01, "
-                    + "when the file had on_below = 30"
-            ])
+        func adjusted() -> AdjustedRules {
+            AdjustedRules(alarms: [], controls: [rule], notifiers: [], adjustments: adjustments)
+        }
+        rule.numbers = ["on_below": 30, "off_above": 45]
+        #expect(adjusted().controls[0].numbers == ["on_below": 25, "off_above": 45])
         rule.leeway.range = 26...50
-        rules = AdjustedRules(alarms: [], controls: [rule], notifiers: [], adjustments: adjustments)
-        #expect(rules.controls == [rule] && rules.entries[0].fault == "on_below must be from 26 to 50")
+        #expect(adjusted().controls == [rule] && adjusted().entries[0].fault == "on_below must be from 26 to 50")
+        rule.leeway.range = 20...50
+        rule.numbers = ["on_below": 28, "off_above": 45]
+        #expect(adjusted().controls == [rule] && adjustments[rule.key]?.isSuperseded(in: rule) == true)
+    }
+
+    @Test func `a stored adjustment that has outlasted an edit stays until the next one`() throws {
+        let stored = #"{"limits":{"on_below":25},"file":{"limits":{"on_below":35}},"by":"Anna","t":0}"#
+        var rule = Self.watering
+        let old = try #require(Adjustment(json: stored))
+        let adopted = try #require(Adjustment(json: old.adopting(rule).json))
+        for adjustment in [old, adopted] { #expect(try adjustment.applied(to: rule).numbers["on_below"] == 25) }
+        rule.numbers = ["on_below": 28, "off_above": 40]
+        #expect(adopted.isSuperseded(in: rule))
     }
 
     @Test(arguments: ["06:00-24:00", "Mon-Wed,Sun 22:00:30-02:00", "Sat-Sun 00:00-00:10"])

@@ -88,12 +88,12 @@ import Testing
             ),
             (
                 alarm + "series = 'shed/door'",
-                "input-unusable: write above = 0.5 for true, or below = 0.5 for false, and no hysteresis"
+                #"input-unusable: write is = "true" or is = "false" in place of the limits"#
             ),
             (
                 "[[control]]\nname = 'c'\ndevice = 'heater'\nseries = 'shed/door'\non_above = 0\noff_below = 0\n"
                     + heater,
-                "input-unusable: write on_above = 0.5 and off_below = 0.5"
+                #"input-unusable: write on_when = "true" in place of the limits"#
             ),
             ("rules.Levl = { scale = 2 }", #"matches-nothing: did you mean "level"?"#),
             ("rules.'*.Temp*' = { scale = 2 }", nil),

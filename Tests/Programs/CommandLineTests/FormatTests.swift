@@ -240,9 +240,11 @@ import Testing
             let piped = try await ask(daemon, [command], environment: ["COLUMNS": "\(columns)"])
             let words = command == "status" ? [command, "--all"] : [command]
             let shown = try await ask(daemon, words, environment: ["NO_COLOR": "1"], onTerminal: columns)
+            // Only a terminal gets the names of states.
+            let named = piped.output.replacing("  true  ", with: "  on    ")
             #expect(
                 shown.output.split(separator: "\r\n").joined(separator: "\n")
-                    == piped.output.split(separator: "\n").joined(separator: "\n"))
+                    == named.split(separator: "\n").joined(separator: "\n"))
             for line in piped.output.split(separator: "\n") { #expect(line.count <= columns, "\(line)") }
             #expect(!piped.output.contains(" \n"))
         }

@@ -36,6 +36,21 @@ import Testing
         }
     }
 
+    @Test func `rows whose names differ only at their ends stay different at 80 columns`() {
+        let readings = ["a", "b"].flatMap { device in
+            (0..<3).compactMap { channel in
+                JSONValue(
+                    #"""
+                    {"device":"shellypro4pm-greenhouse-a8032ab1234\#(device)","t":1763700000000,"value":1234.5,
+                    "metric":"switch:0.returned_energy.by_minute.\#(channel)","unit":"mWh","quality":"good"}
+                    """#.utf8)
+            }
+        }
+        let lines = ListText.latest(readings, now: Self.now).lines(Terminal(width: 80, hasColour: false))
+        #expect(Set(lines).count == 7, "\(lines.joined(separator: "\n"))")
+        for line in lines { check(line, 80, 0) }
+    }
+
     @Test(arguments: 0..<200)
     func `text is never measured narrower than it is`(seed: UInt64) {
         var document = RandomDocument(random: SplitMix(state: seed))

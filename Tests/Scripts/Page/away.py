@@ -286,7 +286,9 @@ prints_the_report("frost")
 
 (folder / "site.toml").write_text(SITE.replace("below = 2", "below = 1"))
 applied = north.covey("site", "apply", folder / "site.toml")
-assert "where the file has below = 1; set by Anna on 2026-02-19, when the file had below = 2" in applied.stdout, applied.stdout
+assert applied.returncode == 0, applied.stdout
+see("Below 1 °C Adjust")
+until("the edit has ended her adjustment", lambda: "alarm frost" not in south.covey("site").stdout)
 
 north.kill()
 use("Home")

@@ -12,7 +12,7 @@ const testNotifier = name => perform("test " + name, async () => {
 
 /** @param {string} href The address of a topic of ntfy. */
 const subscriptionHelp = href => [
-  element("p", {}, "To get them on this phone, install the app ntfy, and subscribe to this topic:"),
+  element("p", {}, "To get the alarms on this phone, install the app ntfy, and subscribe to this topic:"),
   element("p", {}, element("a", { href, target: "_blank", rel: "noreferrer" }, href)),
   element("small", {}, "Anyone who knows this address may be able to read the alarms."),
 ];

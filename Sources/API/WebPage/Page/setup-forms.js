@@ -25,14 +25,15 @@ const seriesName = reading => `${reading.device}/${reading.metric}`;
 const seriesValue = (form, reading) => form.section === "alarm" ? globOf(seriesName(reading)) : seriesName(reading);
 
 /**
- * The readings that a form can use: the main values of all devices first, and the relays' own states last.
+ * The readings that a form can use: temperatures and other main values first, and the relays' own states last.
  * @param {SetupForm} form
  */
 function usableReadings(form) {
   const inputs = form.fields.map(({ input }) => input), type = inputs.includes("state") ? "boolean" : inputs.includes("number") ? "number" : "";
   const switched = [...relays.value?.map(({ device }) => device) ?? [], ...setup.value?.heard_relays.map(({ id }) => id) ?? []];
   /** @param {Reading} reading */
-  const rank = reading => (isDiagnostic(reading) ? 4 : meaningOf(reading)?.is_main ? 0 : 1) + (switched.includes(reading.device) ? 2 : 0);
+  const rank = reading => (isDiagnostic(reading) ? 6 : !meaningOf(reading)?.is_main ? 2 : /^°[CF]$/.test(reading.unit ?? "") ? 0 : 1)
+    + (switched.includes(reading.device) ? 3 : 0);
   return allDevices().flatMap(device => device.readings).filter(reading => !type || typeof reading.value === type).sort((one, other) => rank(one) - rank(other));
 }
 

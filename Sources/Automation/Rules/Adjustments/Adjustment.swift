@@ -216,7 +216,7 @@ extension Adjustment {
                 hold: .seconds(min(max(alarm["hold_s"]?.integer ?? 0, 0), 86_400)),
                 severity: AlarmRule.Severity(rawValue: alarm.text("severity")) ?? .warning)
         }
-        endsWithEdit = json["until_edit"] == .flag(true)
+        endsWithEdit = newAlarm != nil || json["until_edit"] == .flag(true)
         author = json["by"]?.string
         self.time = UnixTime(time)
     }
@@ -229,7 +229,7 @@ extension Adjustment {
             json.object { original.write(to: &$0) }
             json.member("by", author)
             json.member("t", time.rawValue)
-            if endsWithEdit { json.member("until_edit", true) }
+            if endsWithEdit, newAlarm == nil { json.member("until_edit", true) }
             guard let newAlarm else { return }
             json.key("alarm")
             json.object { json in

@@ -1,6 +1,6 @@
 import Catalogue
 
-/// A condition of a relay or an alarm, such as `well/level > 20`, `door/contact == closed` or `well/level > limits/low`.
+/// A condition of a relay or an alarm, such as `well/level > 20`, `door/contact == open` or `well/level > limits/low`.
 package struct Comparison: Hashable, Sendable, CustomStringConvertible {
     package struct SyntaxError: Error {
         /// The number of characters before the fault.

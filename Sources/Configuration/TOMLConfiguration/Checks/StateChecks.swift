@@ -52,7 +52,7 @@ struct StateChecks {
 
     /// Returns `nil` unless the device is the level of a GPIO line.
     private static func statesOfLine(_ device: DeviceConfiguration) -> StateNames? {
-        guard device.gpio?.line?.mode == .level else { return nil }
+        guard device.gpio?.line.mode == .level else { return nil }
         let rule: ValueRule? = device.rules.rule(for: "level")
         return StateNames(of: rule?.rename ?? "level", declared: rule?.traits.states)
     }

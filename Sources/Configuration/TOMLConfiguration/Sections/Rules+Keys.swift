@@ -155,10 +155,9 @@ extension AlarmRule {
             "is", .stateName, inSite: true, field: FormField(.state, "Alarm when it is"),
             "The alarm begins in this state, such as `\"open\"` or `\"wet\"`.")
         guard let state else { return }
-        watch(state: state)
-        for key in ["above", "below", "hysteresis", "window"] where table.has(key) {
-            table.addError(key, "cannot be used with `is`")
-        }
+        let conflicts: [String] = ["above", "below", "hysteresis", "window"].filter(table.has)
+        for key in conflicts { table.addError(key, "cannot be used with `is`") }
+        if conflicts.isEmpty { watch(state: state) }
     }
 
     private mutating func readConditions(_ table: TableReader) {

@@ -1,6 +1,6 @@
 import Model
 import Rules
-package import Settings
+import Settings
 
 /// Why the set-up has changed nothing.
 package struct SetupRefusal: Error, Equatable {

@@ -1,4 +1,5 @@
 import KeyValue
+import Logging
 import Model
 import Rules
 import SavedFiles
@@ -38,7 +39,7 @@ struct AdjustmentTask: Sendable {
             let configuration: GatewayConfiguration = live.current
             for (key, adjustment) in Self.read((try? await bucket.entries()) ?? []) {
                 guard let rule: any AdjustableRule = configuration.monitoring.rule(withKey: key) else { continue }
-                if !adjustment.endsWithEdit, adjustment.newAlarm == nil {
+                if !adjustment.endsWithEdit {
                     try? await bucket.set(key, to: adjustment.adopting(rule).json)
                 } else if adjustment.isSuperseded(in: rule), hasNewestFile(of: key, since: adjustment.time) {
                     try? await bucket.set(key, to: nil)

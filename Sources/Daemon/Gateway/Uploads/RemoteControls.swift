@@ -1,4 +1,5 @@
 import ConnectorKit
+import GatewaySetup
 import Model
 import Rules
 import Synchronization

@@ -1,4 +1,5 @@
 import APIClient
+import ArgumentParser
 import Commissioning
 import Console
 import Devices
