@@ -72,7 +72,9 @@ private struct WatchedDevice {
         #expect(device.ends(topic, will) == ["*"])
     }
 
-    @Test(arguments: [(600, 20, false), (5, 20, true), (600, 90, true)] as [(Int64, Int64, Bool)])
+    @Test(
+        arguments: [(600, 20, false), (5, 20, true), (120, 45, false), (60, 90, true), (3600, 400, true)]
+            as [(Int64, Int64, Bool)])
     func `the will of a sensor that sleeps ends nothing`(offline: Int64, online: Int64, ends: Bool) {
         var device = WatchedDevice(.tasmota)
         _ = device.ends("tele/d/LWT", "Offline")

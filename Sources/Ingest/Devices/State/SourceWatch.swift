@@ -71,8 +71,8 @@ struct SourceWatch: Sendable {
         case offline(since: Microseconds?)
         /// Nothing is known of the time before.
         case firstOnline(since: Microseconds)
-        /// It was offline long enough to have slept.
-        case awake(since: Microseconds)
+        /// It was offline long enough to have slept. A will before `until` is its next sleep.
+        case awake(until: Microseconds)
         case online
     }
 
@@ -83,7 +83,9 @@ struct SourceWatch: Sendable {
     /// Microseconds. A device that sleeps is offline for at least this time.
     private static let shortestSleep: Int64 = 30_000_000
     /// Microseconds. A broker notices a failed device later than this, after one and a half keep-alives.
-    private static let longestWake: Int64 = 30_000_000
+    private static let briefWake: Int64 = 30_000_000
+    /// Microseconds. A longer wake than a brief one must also be shorter than the sleep before it.
+    private static let longestWake: Int64 = 300_000_000
     /// Microseconds. The will of a device that has said `offline` itself follows within this time.
     private static let longestWillDelay: Int64 = 90_000_000
     private static let failureLimit = 3
@@ -246,7 +248,9 @@ struct SourceWatch: Sendable {
         switch presence {
         case .unknown: presence = .firstOnline(since: time)
         case .offline(let since?) where time.rawValue - since.rawValue < Self.shortestSleep: presence = .online
-        case .offline: presence = .awake(since: time)
+        case .offline(let since):
+            let wake: Int64 = since.map { min(time.rawValue - $0.rawValue, Self.longestWake) } ?? Self.briefWake
+            presence = .awake(until: Microseconds(time.rawValue + wake))
         case .firstOnline, .awake, .online: presence = .online
         }
     }
@@ -262,10 +266,10 @@ struct SourceWatch: Sendable {
         }
         let earlier = exchange(&presence, with: .offline(since: timestamp.uptime))
         if isKnownSleeper(decoded, series) { return }
-        func isRecent(_ time: Microseconds) -> Bool { timestamp.uptime.rawValue - time.rawValue < Self.longestWake }
         switch earlier {
-        case .awake(let since) where isRecent(since): break
-        case .firstOnline(let since) where isRecent(since): reports.append(.mayBeAsleep(device, timestamp))
+        case .awake(let until) where timestamp.uptime < until: break
+        case .firstOnline(let since) where timestamp.uptime.rawValue - since.rawValue < Self.briefWake:
+            reports.append(.mayBeAsleep(device, timestamp))
         default: reports.append(.ended(ValueEnd(of: device, at: timestamp)))
         }
     }
