@@ -354,7 +354,8 @@ spreadsheets: test-program
 HOME_ASSISTANT ?= $(CACHE)/home-assistant
 test-statistics: test-program
 	[ -d "$(HOME_ASSISTANT)" ] || micromamba create -y -q -p "$(HOME_ASSISTANT)" -c conda-forge python=3.14 pip
-	"$(HOME_ASSISTANT)/bin/python" -m pip install -q homeassistant==2026.12.3 SQLAlchemy fnv-hash-fast psutil-home-assistant paho-mqtt
+	"$(HOME_ASSISTANT)/bin/python" -m pip install -q homeassistant==2026.12.3 SQLAlchemy fnv-hash-fast psutil-home-assistant paho-mqtt \
+	    aiohasupervisor==0.11.0
 	"$(HOME_ASSISTANT)/bin/python" -Bu Tests/Scripts/Tools/home_assistant.py "$(TESTED)/covey"
 	"$(HOME_ASSISTANT)/bin/python" -Bu Tests/Scripts/Tools/home_assistant_units.py "$(TESTED)/covey"
 	"$(HOME_ASSISTANT)/bin/python" -Bu Tests/Scripts/Tools/home_assistant_controls.py "$(TESTED)/covey"

@@ -98,7 +98,7 @@ async def main():
     await wait("the heater follows its new limit", lambda: relays.state("heater") == "ON")
     assert len(hass.states.async_entity_ids("number")) == 2, "the alarm has no adjust_range"
 
-    air = next(device for device in device_registry.async_get(hass).devices.values() if device.name == "Tomato house")
+    air = next(device for device in device_registry.async_get(hass).devices if device.name == "Tomato house")
     entities = entity_registry.async_entries_for_device(entity_registry.async_get(hass), air.id)
     assert {each.original_device_class: each.entity_category for each in entities} == {"temperature": None, "battery": "diagnostic"}, entities
     assert not complaints, complaints
