@@ -287,6 +287,7 @@ prints_the_report("frost")
 (folder / "site.toml").write_text(SITE.replace("below = 2", "below = 1"))
 applied = north.covey("site", "apply", folder / "site.toml")
 assert applied.returncode == 0, applied.stdout
+browser.go("limits")
 see("Below 1 °C Adjust")
 until("the edit has ended her adjustment", lambda: "alarm frost" not in south.covey("site").stdout)
 

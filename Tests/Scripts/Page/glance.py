@@ -21,7 +21,8 @@ def report(device, metric, unit, value, alarms):
 
 
 def shows_limits_and_runs():
-    for view, chart in ("overview", "[data-key=Greenhouse] .glance"), ("series", ".glance[href*=air]"), ("series?device=air&metric=temperature", ".chart"):
+    charts = {"overview": "[data-key=Greenhouse] .glance", "series": ".glance[href*=air]", "series?device=air&metric=temperature": ".chart"}
+    for view, chart in charts.items():
         browser.go(view)
         for text in "On below 16", "Off above 18", "Heater ran":
             see(text, chart)
@@ -36,7 +37,7 @@ def shows_limits_and_runs():
 def describes_relays_in_words():
     browser.go("overview")
     see("Well pump Off Automatic On when Tank float is open Now closed", "[data-key^=pump]")
-    see("Heater On Automatic On below 16 °C, off above 18 °C Tomato house is 15.5 °C", "[data-key^=heater]")
+    see("Heater On Automatic On below 16 °C, off above 18 °C Tomato house is 15.9 °C", "[data-key^=heater]")
     assert not re.search(r"Control |0\.5|bridge", browser.text(".sections")), browser.text(".sections")
 
 
@@ -68,7 +69,8 @@ def adds_the_tariffs_of_a_chart():
 def shows_the_use_in_the_report():
     browser.go("report?month=2026-02")
     see(LONG_NAME, ".report section")
-    used = browser.evaluate("[...document.querySelectorAll('.report th')].find(cell => cell.innerText === 'Used').nextSibling.getBoundingClientRect().right")
+    unit = "[...document.querySelectorAll('.report th')].find(cell => cell.innerText === 'Used').nextSibling"
+    used = browser.evaluate(unit + ".getBoundingClientRect().right")
     assert used <= browser.width, used
 
 

@@ -64,7 +64,7 @@ class Farm:
         self.board = board = Board("farm", broker + RULES)
         for device, (name, place) in NAMES.items():
             board.put("/v1/page/" + urllib.parse.quote("device/" + device, safe=""), json.dumps({"name": name, "group": place}))
-        for device, value in {"air": 15.5, "cold-room": 3.6, "yard": 5}.items():
+        for device, value in {"air": 15.9, "cold-room": 3.6, "yard": 7.6}.items():
             board.store(device, [("temperature", "°C", value, 0)])
         for device in "door", "float":
             board.store(device, [("contact", "", True, 0)])

@@ -1,4 +1,4 @@
-"""Photographs each view of a nursery with a month of readings into .build/screenshots, and makes the manual's images from some of them.
+"""Photographs a small farm, and each view of a nursery with a month of readings, into .build/screenshots. Some become the manual's images.
 
 It adds addresses to the loopback device, so run it in a network of its own.
 """
@@ -7,14 +7,36 @@ import json
 import subprocess
 
 from browser import Browser
+from farm import Farm
 from gateways import checkout, now
 from greenhouse import DAY, HOUR, Greenhouse, wave
 
 MANUAL = {
-    "home-phone-light": "page-home", "night-phone-light": "page-chart", "relays-phone-dark": "page-relays", "failover-desktop-light": "page-site",
-    "meter-phone-light": "page-meter",
+    "home-phone-light": "page-home", "night-phone-light": "page-chart", "place-phone-dark": "page-relays", "failover-desktop-light": "page-site",
+    "meter-phone-light": "page-meter", "farm-desktop-light": "page-places",
 }
 shots = checkout / ".build/screenshots"
+
+
+def photograph(name: str, fragment: str | None, *texts: str) -> None:
+    if fragment:
+        browser.go(fragment)
+    for text in texts:
+        browser.see(text)
+    for size, scheme in ("narrow", "light"), ("desktop", "dark"), ("desktop", "light"), ("phone", "dark"), ("phone", "light"):
+        browser.emulate(size, scheme)
+        browser.settle()
+        browser.photograph(shots / f"{name}-{size}-{scheme}.png")
+
+
+farm, browser = Farm(), Browser()
+browser.driver.get(f"https://127.0.0.1:{farm.board.web_port}/#token={farm.board.web()['token']}")
+photograph("farm", None, "Heater ran", "Ran yesterday Heater 4")
+photograph("place", "overview?group=Greenhouse", "Heater ran")
+photograph("charts", "series", "Heater ran")
+photograph("control", "series?device=air&metric=temperature", "Lowest", "Heater ran")
+farm.board.stop()
+
 ADDRESSES = ["192.168.1.11", "192.168.1.12", "192.168.1.13"]
 for address in ADDRESSES:
     subprocess.run(["ip", "address", "add", f"{address}/32", "dev", "lo"], check=True)
@@ -29,27 +51,9 @@ for t in range(int(now() - 52 * DAY) // HOUR * HOUR, int(now()), HOUR):
 north.store("Well", readings)
 site.name_devices()
 site.report_relays()
-browser = Browser()
 browser.driver.get(f"https://127.0.0.1:{north.web_port}/#token={north.web()['token']}")
-
-
-def photograph(name: str, fragment: str | None, *texts: str, centre: str = "") -> None:
-    if fragment:
-        browser.go(fragment)
-    for text in texts:
-        browser.see(text)
-    for size, scheme in ("narrow", "light"), ("desktop", "dark"), ("desktop", "light"), ("phone", "dark"), ("phone", "light"):
-        browser.emulate(size, scheme)
-        browser.settle()
-        if centre:
-            browser.point(centre)
-        browser.photograph(shots / f"{name}-{size}-{scheme}.png")
-
-
 browser.see("Bed 12 has been silent")
 photograph("home", "overview", "Low water", "Tomatoes air")
-photograph("relays", None, "On below", centre="switch Heater")
-browser.evaluate("scrollTo(0, 0)")
 photograph("group", "overview?group=Cucumbers", "Silent for")
 browser.go("series?device=air-1&metric=temperature&with=" + json.dumps([["air-2", "temperature"]]))
 browser.use("Other…")
@@ -74,7 +78,7 @@ for view, text in views.items():
     photograph(view, view, text)
 browser.go("overview")
 browser.use("switch Irrigation pump")
-photograph("switch", None, "On for 1 hour")
+photograph("switch", None, "Switch on for")
 browser.use("Close")
 browser.evaluate("scrollTo(0, 0)")
 site.boards[1].kill()

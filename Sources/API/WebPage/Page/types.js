@@ -21,8 +21,8 @@
 /** @typedef {API.RelaysInput} RelayInput */
 /** @typedef {API.RelaysRelay} Relay */
 /** @typedef {API.RulesLimit} Limit */
-/** @typedef {API.RulesControl & {on_when?: string | null}} Control */
-/** @typedef {API.RulesAlarm & {is?: string | null}} AlarmRule */
+/** @typedef {API.RulesControl} Control */
+/** @typedef {API.RulesAlarm} AlarmRule */
 /** @typedef {Pick<Control, "schedule" | "next_t" | "adjustable">} Adjustable */
 /** @typedef {API.RulesAdjustment} Adjustment */
 /** @typedef {API.Rules} Rules */
