@@ -231,4 +231,22 @@ import Testing
         site.run(5)
         #expect(site.sent == [false])
     }
+
+    @Test func `the first reading of a float starts its pump, also if its copy from the ring has overtaken it`() {
+        var filling = LoneRules.thermostat
+        filling.limits = ControlRule.Limits(onWhen: "off")
+        var site = LoneRules(controls: [filling])
+        site.run(20)
+        let series = Series(device: DeviceID("air"), metric: "t")
+        let low = Reading(series: series, timestamp: site.timestamp, value: .flag(false), quality: .good)
+        // The ring's time is rounded to milliseconds.
+        let time = UnixTime(low.timestamp.wall.rawValue + 1)
+        site.runQuarter(ticksOnlyIfDue: false)
+        site.ring.latest = [RingSnapshot.Entry(SiteSeries(series), low.value, quality: .good, time: time)]
+        site.relayAnswers = false
+        site.reload { _ in }
+        site.store(low)
+        site.run(1)
+        #expect(site.isOn, "\(site.sent)")
+    }
 }

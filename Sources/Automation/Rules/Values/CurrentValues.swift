@@ -56,7 +56,9 @@ struct CurrentValues: Sendable {
         /// The newest observation, including one of unknown age.
         var newest: Observation? {
             guard let current, let undated else { return current ?? undated }
-            return undated.time > current.time ? undated : current
+            // The ring's copy of a reading may overtake it, and has a rounded time.
+            let isCopy: Bool = undated.origin == .ring && undated.value == current.value
+            return undated.time > current.time + (isCopy ? CurrentValues.tolerance : .zero) ? undated : current
         }
 
         /// `true` if it has nothing but a reading that the ring had at the start.
