@@ -6,6 +6,9 @@ import SharedFeeds
 
 /// A broker in ``StatusSnapshot``.
 package struct BrokerSnapshot: Sendable {
+    /// Just over two of their reports.
+    private static let silenceOfSlowSensors: Duration = .seconds(130 * 60)
+
     package let name: String
     package let link: LinkStatus
     /// Messages that were stored although they may be redeliveries.
@@ -17,6 +20,8 @@ package struct BrokerSnapshot: Sendable {
     package var isStandby = false
     /// `true` for the broker of a board that is away. That has a condition of its own.
     package var isAway = false
+    /// `true` if all its sensors report only about once an hour, and the owner has set no time for a silence.
+    package var hasOnlySlowSensors: Bool = false
     /// See `PublishStatus.eventsSkipped`.
     package var eventsSkipped: UInt64 = 0
     /// The filters of wills and answers that the configuration does not name. Their refusal is no fault.
@@ -35,7 +40,9 @@ package struct BrokerSnapshot: Sendable {
 
     /// How long it has been connected without a message, once that is longer than the configured alarm.
     func silence(now: MonotonicInstant) -> Duration? {
-        link.isSilent && !isStandby ? (link.lastMessageAt ?? link.since)?.duration(to: now) : nil
+        guard link.isSilent, !isStandby, let silence: Duration = (link.lastMessageAt ?? link.since)?.duration(to: now)
+        else { return nil }
+        return hasOnlySlowSensors && silence < Self.silenceOfSlowSensors ? nil : silence
     }
 
     var outage: Condition? {

@@ -27,6 +27,7 @@ package struct BrokerConfiguration: Hashable, Sendable {
     package var receiveMaximum: Int
     /// Time without a message on an open connection before an alarm; `nil` for never.
     package var silentAlarm: Duration?
+    @Incidental package var isSilentAlarmDeclared: Bool = false
     /// `true` to publish the retained topics `covey/GATEWAY/…` at this broker.
     package var publish: Bool
     /// `true` if the file leaves ``publish`` to the use of the broker.
@@ -120,7 +121,9 @@ extension BrokerConfiguration {
         let silence = table.value(
             "silent_alarm", .duration(.seconds(1) ... .seconds(365 * 86_400), zero: "off"), default: .seconds(600),
             inSite: true,
-            "The gateway becomes `degraded` if no message arrives for this long.")
+            "The gateway becomes `degraded` if no message arrives for this long. The default is 130 min while all sensors are Zigbee devices or sleepers."
+        )
+        isSilentAlarmDeclared = table.has("silent_alarm")
         silentAlarm = silence == .zero ? nil : silence
         let declared: Bool? = table.optional(
             "publish", .flag,

@@ -1,3 +1,4 @@
+import Drivers
 import Rules
 import Duties
 import Catalogue
@@ -52,7 +53,9 @@ struct StatusSource: Sendable {
         var connections: [BrokerSnapshot] = []
         for (name, status) in links {
             let stamps = StampsSnapshot(status.stamps, await brokers.links.stampStatus(name), core: core)
-            connections.append(brokerSnapshot(name, status, shared: shared[name], stamps: stamps))
+            var snapshot: BrokerSnapshot = brokerSnapshot(name, status, shared: shared[name], stamps: stamps)
+            if status.isSilent { snapshot.hasOnlySlowSensors = hasOnlySlowSensors(at: name, in: core) }
+            connections.append(snapshot)
         }
         var faults = DeviceProblems()
         let entries = context.directory.all
@@ -171,6 +174,21 @@ struct StatusSource: Sendable {
             pollers[device.id] = duties.holders(of: duty.id).first
         }
         return pollers
+    }
+
+    private func hasOnlySlowSensors(at name: String, in core: GatewayCore) -> Bool {
+        let configuration: GatewayConfiguration = context.configuration
+        guard let broker = configuration.brokers.first(where: { $0.name == name }), !broker.isSilentAlarmDeclared
+        else { return false }
+        let catalogue: Catalogue = context.catalogue
+        let sensors: [Series] = core.latest.all.map(\.reading.series).filter { series in
+            !series.device.isReport && series.device != .derived
+                && catalogue.meaning(of: series, on: nil).meaning.role != .diagnostic
+                && configuration.elements(of: series.device, in: context.directory).contains {
+                    $0.mqtt?.broker == broker.feed
+                }
+        }
+        return !sensors.isEmpty && sensors.allSatisfy { catalogue.traits(of: $0, on: nil).reportInterval != nil }
     }
 
     private func brokerSnapshot(
