@@ -24,7 +24,8 @@ struct TraitGuess {
         self.series = series
         metric = series.metric.lowercased()
         // In lower case, `kWh` and `setPoint` are one word.
-        words = Set([series.metric, metric].flatMap { lowercasedWords(of: $0, keepingDigits: true) })
+        let spellings: [String] = metric == series.metric ? [metric] : [series.metric, metric]
+        words = Set(spellings.flatMap { lowercasedWords(of: $0, keepingDigits: true) })
     }
 
     var traits: SeriesTraits {

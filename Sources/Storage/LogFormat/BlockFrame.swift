@@ -145,18 +145,25 @@ package struct BlockFrame: Sendable {
         return contexts
     }
 
-    /// Indexes of the series that the readings use, each once.
-    private func usedSeries(_ column: DeltaReader, limit: Int) throws(FormatError) -> [Int] {
+    /// Returns the indexes of the series that the readings use, each once, and for each reading the place of its series
+    /// in that list. A block may have only a few of its segment's thousands.
+    private func usedSeries(_ column: DeltaReader, limit: Int) throws(FormatError) -> (used: [Int], places: [Int32]) {
         var steps = column
-        var isUsed = [Bool](repeating: false, count: limit)
+        // Each place plus one, so that the list begins as zeros.
+        var known = [Int32](repeating: 0, count: limit)
         var used: [Int] = []
+        var places: [Int32] = []
+        places.reserveCapacity(header.readings)
         for _ in 0..<header.readings {
             let index = try steps.next(limit: Limits.series)
-            if index < limit, isUsed[index] { continue }
-            used.append(index)
-            if index < limit { isUsed[index] = true }
+            if index >= known.count { known += repeatElement(0, count: index + 1 - known.count) }
+            if known[index] == 0 {
+                used.append(index)
+                known[index] = Int32(used.count)
+            }
+            places.append(known[index] - 1)
         }
-        return used
+        return (used, places)
     }
 
     /// `true` if `table` has the definitions with which the block was written. If one differs, the checksum does not
@@ -262,19 +269,19 @@ package struct BlockFrame: Sendable {
         guard let series = try seriesSteps(), var times = try times(), var values = columns.values else {
             throw .truncated
         }
-        let isNamed = isNamed(by: table, try usedSeries(series, limit: table.definitions.count))
+        let (used, slots) = try usedSeries(series, limit: table.definitions.count)
+        let isNamed = isNamed(by: table, used)
         var contextSteps = DeltaReader(context)
-        var seriesSteps = series
         var qualities = QualityReader(columns.qualities)
         var deviceTimes = try DeviceTimeReader(columns.deviceTimes)
-        var states = table.definitions.map { SeriesValueState(scale: $0?.scale ?? 0) }
+        var states = used.map { SeriesValueState(scale: table[$0]?.scale ?? 0) }
         for place in 0..<places.upperBound {
             let clock = try contextSteps.next(limit: contexts.count)
-            let index = try seriesSteps.next(limit: Limits.series)
-            while states.count <= index { states.append(SeriesValueState(scale: 0)) }
+            let slot = Int(slots[place])
+            let index: Int = used[slot]
             let uptime = try times.next()
             guard uptime.magnitude <= ClockContext.maxMicroseconds else { throw .invalid("uptime") }
-            let value = try ValueReader.read(from: &values, state: &states[index])
+            let value = try ValueReader.read(from: &values, state: &states[slot])
             let quality = try qualities.next()
             let deviceTime = try deviceTimes.next()
             guard place >= places.lowerBound, index >= wanted.count || wanted[index] else { continue }

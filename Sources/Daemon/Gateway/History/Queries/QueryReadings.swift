@@ -33,6 +33,8 @@ actor QueryReadings {
     private var fetchLimit: Int
     private var fetched = 0
     private var copies = CopyFilter<Content>()
+    /// `true` if all readings are of one log, so that none is a copy.
+    private var hasOneLog: Bool = false
     private var isDone = false
 
     private struct Content: Hashable {
@@ -145,6 +147,7 @@ actor QueryReadings {
         let nodes = nodes
         let elsewhere = await history.core.read { $0.cluster?.remoteRanges(of: nodes) ?? [] }
             .compactMap { $0.subtracting(known[$0.log.log]) }
+        hasOneLog = await history.core.read { $0.cluster == nil && $0.ring.logs.count == 1 }
         let wish = QueryWish(
             globs: request.globs, from: request.since, to: request.until, newestFirst: request.limit != nil)
         return ClusterQuery(wish, elsewhere: elsewhere, limit: fetchLimit)
@@ -195,7 +198,7 @@ actor QueryReadings {
 
     /// Windows find their copies by themselves.
     private func withoutCopies(_ readings: [QueryReading]) async -> [QueryReading] {
-        guard request.windows == nil, !readings.isEmpty else { return readings }
+        guard request.windows == nil, !hasOneLog, !readings.isEmpty else { return readings }
         let owners = await history.context.clockAndOwners.owners
         return readings.filter { entry in
             let stored = entry.reading.stored
