@@ -423,7 +423,10 @@ addFolder(
         module("Manual", ["APIDocuments", "GatewayStatus", "Model", "SavedFiles", "Settings"], small),
         module(
             "RingTools",
-            ["Console", "HTTPAPI", "Environment", "GatewayCore", "LogFormat", "Model", "Posix", "RingLog"], small),
+            [
+                "APIDocuments", "Console", "HTTPAPI", "Environment", "GatewayCore", "LogFormat", "Model", "Posix",
+                "RingLog",
+            ], small),
         module(
             "Commissioning",
             [

@@ -1,3 +1,4 @@
+import APIDocuments
 package import Console
 package import HTTPAPI
 package import Environment
@@ -80,9 +81,12 @@ package struct StoppedRing {
     }
 
     /// Reads the requested readings, and reports missing ones on standard error.
-    package func read(_ request: QueryRequest, begin: () throws -> Void, _ line: (ArraySlice<UInt8>) throws -> Void)
-        throws
-    {
+    ///
+    /// - Parameter asCSV: `true` if any line may be a row of ``QueryCSV`` in place of JSON.
+    package func read(
+        _ request: QueryRequest, asCSV: Bool, begin: () throws -> Void, _ line: (ArraySlice<UInt8>) throws -> Void
+    ) throws {
+        var rows: Rows? = asCSV ? Rows() : nil
         warnIfInUse()
         // Findings of the recovery when the ring was opened.
         seen.sentences.forEach(printMessage)
@@ -93,13 +97,13 @@ package struct StoppedRing {
                 printMessage("only the newest \(QueryResult.newestReadings) readings are returned")
             }
             let result = perform(request, after: nil, newestFirst: true, limit: min(limit, QueryResult.newestReadings))
-            for reading in result.page.reversed() { try line(json(reading)) }
+            for reading in result.page.reversed() { try line(self.line(of: reading, &rows)) }
             return report(result)
         }
         var position: QueryPlace?
         repeat {
             let result = perform(request, after: position, newestFirst: false, limit: QueryPlan.largePage)
-            for reading in result.page { try line(json(reading)) }
+            for reading in result.page { try line(self.line(of: reading, &rows)) }
             report(result)
             position = result.end
         } while position != nil
@@ -120,13 +124,14 @@ package struct StoppedRing {
         for note in result.notes { printMessage(note) }
     }
 
-    /// The reading in the same JSON form as the daemon's answers.
-    private func json(_ reading: TimedReading) -> ArraySlice<UInt8> {
+    /// Returns the reading in the same form as the daemon's answers.
+    private func line(of reading: TimedReading, _ rows: inout Rows?) -> ArraySlice<UInt8> {
         let stored = reading.stored.reading
         let isUnsynced = !reading.isTrusted && stored.quality == .good
         let item = NativeBatch.Item(
             offset: reading.stored.offset, series: stored.series, time: reading.time, value: stored.value,
             quality: isUnsynced ? .clockUnsynced : stored.quality, deviceTime: stored.deviceTime)
+        if let row: [UInt8] = rows?.row(of: item, in: reading.stored.log, owner: owner) { return row[...] }
         let owner = owner(of: reading.stored.log)
         var json = JSONWriter(reserving: 256)
         json.object { json in
@@ -152,6 +157,31 @@ package struct StoppedRing {
 
     /// The series of the readings that were read so far.
     package var knownSeries: Set<Series> { Set(series.all) }
+}
+
+/// Writes readings as CSV.
+private struct Rows {
+    private var csv: QueryCSV = QueryCSV()
+    private var sources: [LogID: [Quality: QueryCSV.Fields]] = [:]
+
+    /// Returns `nil` if the row may need several lines.
+    mutating func row(of item: NativeBatch.Item, in log: LogID, owner: (LogID) -> (node: String, gateway: String))
+        -> [UInt8]?
+    {
+        if sources[log]?[item.quality] == nil {
+            let (node, gateway) = owner(log)
+            sources[log, default: [:]][item.quality] = QueryCSV.Fields([
+                item.quality.jsonName, gateway, node, log.description,
+            ])
+        }
+        let names: QueryCSV.Names = csv.names(of: item.series)
+        guard item.value.asNumber != nil, names.fitOneLine, let source: QueryCSV.Fields = sources[log]?[item.quality],
+            source.fitOneLine
+        else { return nil }
+        var row = JSONWriter(reserving: 192)
+        csv.write(item.value, of: names, at: item.time, source: source, offset: item.offset.rawValue, to: &row)
+        return row.bytes
+    }
 }
 
 /// All series that a query has read, whether they match it or not.

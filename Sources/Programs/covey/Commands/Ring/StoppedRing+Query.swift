@@ -10,12 +10,6 @@ import RingTools
 import Synchronization
 
 extension StoppedRing: ReadingSource {
-    func read(
-        _ request: QueryRequest, asCSV _: Bool, begin: () throws -> Void, _ line: (ArraySlice<UInt8>) throws -> Void
-    ) throws {
-        try read(request, begin: begin, line)
-    }
-
     /// The series of the range that was read.
     func names() -> KnownNames { KnownNames(series: knownSeries) }
 
