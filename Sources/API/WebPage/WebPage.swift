@@ -26,7 +26,7 @@ package struct WebPage: Sendable {
     /// Makes a document of the common files and these.
     private init(scripts: [[UInt8]], style: [UInt8]) {
         script = (Self.scripts + scripts + [Files.start_js]).flatMap(Self.withoutComments)
-        self.style = Files.style_css + Files.views_css + style
+        self.style = Self.withoutStyleComments(Files.style_css + Files.views_css + style)
     }
 
     /// It lets a phone put the page on its home screen.
@@ -38,6 +38,12 @@ package struct WebPage: Sendable {
             Array("</script>\n".utf8),
         ]
         return Array(parts.joined())
+    }
+
+    /// Removes indentation and the lines that begin with a comment.
+    private static func withoutStyleComments(_ source: [UInt8]) -> [UInt8] {
+        let lines = source.split(separator: UInt8(ascii: "\n")).map { $0.drop { $0 == UInt8(ascii: " ") } }
+        return Array(lines.filter { !$0.starts(with: "/*".utf8) }.joined(separator: [UInt8(ascii: "\n")]))
     }
 
     /// Removes indentation and the lines that begin like a comment, which are a fifth of the script. So a line of code

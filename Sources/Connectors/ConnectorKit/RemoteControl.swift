@@ -5,7 +5,7 @@ package struct RemoteControl: Sendable {
     package enum Kind: Sendable {
         /// A relay without rules, which takes `on` and `off`. The state is `nil` while it has reported none.
         case relay(isOn: Bool?)
-        /// A relay that rules switch, which takes overrides. The state is `nil` without one.
+        /// A relay that rules or an override switch. It takes overrides. The state is `nil` without one.
         case controlledRelay(override: Bool?)
         case limit(Limit)
     }

@@ -68,7 +68,16 @@ import Testing
         #expect(adjusted().controls == [rule] && adjusted().entries[0].fault == "on_below must be from 26 to 50")
         rule.leeway.range = 20...50
         rule.numbers = ["on_below": 28, "off_above": 45]
-        #expect(adjusted().controls == [rule] && adjustments[rule.key]?.isSuperseded(in: rule) == true)
+        #expect(adjusted().controls == [rule] && adjusted().entries.isEmpty)
+    }
+
+    @Test func `an edit of one adjusted limit keeps the other, and the schedule`() throws {
+        var rule = Self.watering
+        let adjustments = [rule.key: try Self.change(rule, ["on_below": 25, "off_above": 35], ["05:00-05:45"])]
+        rule.numbers = ["on_below": 30, "off_above": 45]
+        let adjusted = AdjustedRules(alarms: [], controls: [rule], notifiers: [], adjustments: adjustments).controls[0]
+        #expect(
+            adjusted.numbers == ["on_below": 25, "off_above": 45] && adjusted.schedule == Self.schedule("05:00-05:45"))
     }
 
     @Test func `a stored adjustment that has outlasted an edit stays until the next one`() throws {
@@ -78,7 +87,7 @@ import Testing
         let adopted = try #require(Adjustment(json: old.adopting(rule).json))
         for adjustment in [old, adopted] { #expect(try adjustment.applied(to: rule).numbers["on_below"] == 25) }
         rule.numbers = ["on_below": 28, "off_above": 40]
-        #expect(adopted.isSuperseded(in: rule))
+        #expect(adopted.withoutEdited(in: rule) == nil)
     }
 
     @Test(arguments: ["06:00-24:00", "Mon-Wed,Sun 22:00:30-02:00", "Sat-Sun 00:00-00:10"])

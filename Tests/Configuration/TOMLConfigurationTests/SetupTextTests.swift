@@ -167,6 +167,21 @@ import Testing
         #expect(heard("pump") == nil && heard("well") == nil)
     }
 
+    @Test func `a relay is not offered if its entry would drop the wildcard's calibration`() throws {
+        let wildcard = broker + "[[device]]\nid = '{device}'\ndriver = 'mqtt'\ndecoder = 'zigbee2mqtt'\n"
+        let offers = try ["", "rules.temperature.offset = -2", "expected_interval = '1 h'"].map {
+            HeardRelay(Series(device: DeviceID("plug"), metric: "state"), in: try loaded(wildcard + $0)) != nil
+        }
+        #expect(offers == [true, false, false])
+    }
+
+    @Test func `a notifier is refused if the alarms of the board's own file would miss it`() throws {
+        let board = try loaded(Self.relays.replacing("locked = true", with: ""))
+        let file = SettingsFile(bytes: Array("[[notify]]\nname = 'new'\nurl = 'https://b.example'".utf8), path: "site")
+        let merged = try board.merging(file) { $0 }
+        #expect(throws: SetupRefusal.self) { try board.checkSetup(merged, relaysOfPeers: []) }
+    }
+
     @Test func `protected relays and locked alarms are guarded with their notifiers`() throws {
         #expect(
             try loaded(Self.relays).guardedEntries

@@ -289,7 +289,7 @@ applied = north.covey("site", "apply", folder / "site.toml")
 assert applied.returncode == 0, applied.stdout
 browser.go("limits")
 see("Below 1 °C Adjust")
-until("the edit has ended her adjustment", lambda: "alarm frost" not in south.covey("site").stdout)
+until("the edit has ended her adjustment", lambda: "alarm frost:" not in south.covey("site").stdout)
 
 north.kill()
 use("Home")

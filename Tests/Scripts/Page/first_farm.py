@@ -133,12 +133,11 @@ with step("the phone", "Has it arrived?"):
 notified("this is a test")
 photograph("phone-test")
 use("It has arrived")
-with step("the frost alarm", "Yard is saved"):
+with step("the frost alarm", "Yard too cold is saved"):
     use("Add: Too high or too low")
     choose("series", "yard · Air")
-    browser.type("Name", "yard")
     browser.type("Alarm below", "2,5")
-with step("the door alarm", "Cold room door is saved"):
+with step("the door alarm", "Cold room door open is saved"):
     use("Add: A door, float or leak")
     choose("series", "Cold room door")
     choose("is", "Open")
@@ -210,7 +209,7 @@ assert north.get("/v1/status")["conditions"] == [] and north.file.read_text() ==
 version = urllib.parse.quote(north.get("/v1/setup")["version"])
 routes = [
     ("GET", "/v1/setup"), ("POST", "/v1/setup/undo"), ("POST", "/v1/setup/upload/database/test"),
-    ("PUT", f"/v1/setup/alarm/yard?form=limit-alarm&version={version}"), ("DELETE", f"/v1/setup/alarm/yard?version={version}"),
+    ("PUT", f"/v1/setup/alarm/yard-too-cold?form=limit-alarm&version={version}"), ("DELETE", f"/v1/setup/alarm/yard-too-cold?version={version}"),
 ]
 for token in code["token"], json.loads(north.covey("web", "--read-only", "--json"))["token"]:
     assert [north.status_of(*route, token) for route in routes] == [403] * len(routes)
@@ -228,6 +227,21 @@ with step("changing the thermostat", "Heating is saved"):
     browser.type("Off above", "19")
 assert "# From the installer." in north.covey("site", "show")
 
+
+def limits():
+    return [limit["value"] for limit in north.get("/v1/rules")["controls"][0]["limits"]]
+
+
+assert north.status_of("PUT", "/v1/rules/control/heating?on_below=17", code["token"]) == 200
+browser.driver.refresh()
+see("on below 17")
+with step("a longest run", "Heating is saved"):
+    use("Change Heating")
+    choose("max_on", "2 h")
+use("Undo the last change")
+see("is undone")
+assert "max_on" not in north.covey("site", "show") and limits() == [17, 19], limits()
+
 north.process.terminate()
 north.process.wait()
 succeed("invite", "--config", north.file)
@@ -236,7 +250,8 @@ until("the site file is in use", lambda: not north.get("/v1/site").get("on_trial
 assert north.status_of("GET", "/v1/setup", code["setup_token"]) == 401
 (folder / "south.toml").write_text('[gateway]\nname = "south"\ndata_dir = "south"\n')
 succeed("init", "--join", succeed("invite", "--config", north.file).split("--join")[1].split()[0], "--output", folder / "south.toml")
-south = Board("south", (folder / "south.toml").read_text().replace('data_dir = "south"', "").replace("[cluster]", f'[cluster]\nlisten = "{HOST}:{free_port()}"'))
+joined = (folder / "south.toml").read_text().replace('data_dir = "south"', "")
+south = Board("south", joined.replace("[cluster]", f'[cluster]\nlisten = "{HOST}:{free_port()}"'))
 south.start()
 until("south has the rules", lambda: len(south.get("/v1/rules")["controls"]) == 2 and not south.get("/v1/status")["conditions"])
 north.process.kill()

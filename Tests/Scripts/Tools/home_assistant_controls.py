@@ -12,7 +12,8 @@ from homeassistant.setup import async_setup_component
 
 relays = Relays()
 devices = "".join(
-    f'[[device]]\nid = "{name}"\ndriver = "mqtt"\ntopic = "tele/{name}/SENSOR"\ndecoder = "tasmota"\ncommands = "tasmota"\n' for name in ("heater", "lamp"))
+    f'[[device]]\nid = "{name}"\ndriver = "mqtt"\ntopic = "tele/{name}/SENSOR"\ndecoder = "tasmota"\ncommands = "tasmota"\n'
+    for name in ("heater", "lamp"))
 board = Board("north", f"""
     [[broker]]
     name = "local"
@@ -85,6 +86,11 @@ async def main():
         await call("switch.lamp_relay", "turn_" + state)
         await has("switch.lamp_relay", state)
         assert relays.state("lamp") == state.upper()
+
+    assert board.covey("override", "lamp", "on", "--for", "1h").returncode == 0
+    await has("select.lamp_mode", "on")
+    await call("select.lamp_mode", "select_option", option="auto")
+    await has("switch.lamp_relay", "off")
 
     await has("select.heater_mode", "auto")
     for mode, state in ("on", "ON"), ("auto", "OFF"):

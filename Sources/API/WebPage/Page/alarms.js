@@ -144,7 +144,8 @@ function alarmItem(alarm) {
   const rule = rules.read()?.alarms.find(rule => rule.name === alarm.alarm);
   const isCurrent = reading && rule && !rule.aggregate && (alarm.limit != null || rule.is && alarm.value != null) && !isStale(reading);
   const limit = typeof reading?.value === "number" && alarm.limit != null ? `, limit ${amount(alarm.limit, alarm.unit)}` : "";
-  const detail = isCurrent ? `Now ${valueText(reading, reading.value)}${limit}` : alarmDetail(alarm);
+  const value = isCurrent ? valueText(reading, reading.value) : "";
+  const detail = isCurrent ? `Now ${typeof reading.value === "boolean" ? value.toLowerCase() : value}${limit}` : alarmDetail(alarm);
   const facts = [detail, `since ${moment(alarm.since_t)}`, alarm.acknowledged_t && `acknowledged ${moment(alarm.acknowledged_t)}`, alarm.silenced && "silenced"];
   return element(`article.alarm.${model.lostAt ? "dim" : toneOf(alarm)}`, { "data-key": alarm.name + alarm.gateway }, icon("bell"),
     element("div.what", {}, element("strong", {}, reading ? element("a", { href: chartLink(reading) }, title) : title),

@@ -3,7 +3,7 @@
 /**
  * An alarm or a control.
  * @typedef {Adjustable & {key: string, name: string, subject: string, reading?: Reading, limits: [string, number | null][], isAlarm: boolean,
- *   hasSetpoints?: boolean, is?: string, on_when?: string}} Rule
+ *   hasSetpoints?: boolean, state?: string}} Rule
  */
 
 const DAY_CHOICES = [["", "Every day"], ["Mon-Fri"], ["Sat-Sun"], ["Mon,Wed,Fri"], ...["Mon", "Tue", "Wed", "Thu", "Fri", "Sat", "Sun"].map(day => [day])];
@@ -13,7 +13,7 @@ function controlRule(control) {
   const reading = findReading(control.series ?? ""), relayNames = control.devices.map(nameOf).join(" or ");
   return {
     ...control, key: "control/" + control.name, reading, isAlarm: false, limits: control.limits.map(({ name, value }) => [name, value]),
-    hasSetpoints: control.limits.some(limit => limit.bucket),
+    hasSetpoints: control.limits.some(limit => limit.bucket), state: runningState(control, reading).toLowerCase(),
     subject: `Switches ${relayNames}${control.series ? ` by ${reading ? titleOf(reading) : control.series}` : ""}`,
   };
 }
@@ -26,7 +26,8 @@ function alarmRule(alarm) {
   const limits = [["below", alarm.below], ["above", alarm.above]];
   // An aggregate has another scale than the readings.
   const reading = alarm.aggregate || watched.some(({ unit }) => unit !== watched[0].unit) ? undefined : watched[0];
-  return { ...alarm, key: "alarm/" + alarm.name, reading, isAlarm: true, limits: limits.filter(([, value]) => value != null), subject: `Watches ${subject}` };
+  const state = reading && typeof reading.value === "boolean" ? alarmingState(alarm, reading) : alarm.is;
+  return { ...alarm, key: "alarm/" + alarm.name, reading, state, isAlarm: true, limits: limits.filter(([, value]) => value != null), subject: `Watches ${subject}` };
 }
 
 /** @param {{schedule: string[], next_t?: number | null}} rule */
@@ -149,11 +150,11 @@ function undoButton({ key, is_new_alarm }, name) {
 /** @param {Rule} rule */
 function ruleCard(rule) {
   const adjustment = rules.value?.adjustments.find(({ key }) => key === rule.key), name = plainRule(rule.name), unit = rule.reading?.unit;
-  const state = rule.is ? `When it is ${rule.is}` : rule.on_when && `On when it is ${rule.on_when}`;
+  const state = rule.state && `${rule.isAlarm ? "When" : "On when"} it is ${rule.state}`;
   const origin = adjustment && `${adjustment.by ? `by ${adjustment.by} ` : ""}on ${dateAndTime(adjustment.t)}`;
   const installed = adjustment && valuesText(rule.limits.map(([limit, value]) => [limit, adjustment.file.limits[limit] ?? value]), adjustment.file.schedule, unit);
   return element("article.card.rule", { "data-key": rule.key }, heading(name, 3), element("small", {}, rule.subject),
-    element("p", {}, [state, valuesText(rule.limits, rule.schedule, unit)].filter(Boolean).join(". ") || "Only checks for missing readings"),
+    element("p", {}, [state, valuesText(state ? [] : rule.limits, rule.schedule, unit)].filter(Boolean).join(". ") || "Only checks for missing readings"),
     adjustment && element("small", {}, adjustment.is_new_alarm ? `Created ${origin}.` : `Changed ${origin}. The installer has set: ${installed}.`),
     adjustment?.fault && element("small.warn", {}, `That change is ignored, as ${adjustment.fault}.`),
     element("div.actions", {}, adjustButton(rule) || element("small", {}, rule.hasSetpoints ? "Its limits are on the card of its relay." : "It cannot be changed here."), adjustment && undoButton(adjustment, name)));

@@ -17,6 +17,9 @@
 /** @param {Reading} reading */
 const seriesName = reading => `${reading.device}/${reading.metric}`;
 
+/** @param {Reading} reading */
+const isTemperature = reading => /^°[CF]$/.test(reading.unit ?? "");
+
 /**
  * The series of an alarm is a pattern.
  * @param {SetupForm} form
@@ -32,7 +35,7 @@ function usableReadings(form) {
   const inputs = form.fields.map(({ input }) => input), type = inputs.includes("state") ? "boolean" : inputs.includes("number") ? "number" : "";
   const switched = [...relays.value?.map(({ device }) => device) ?? [], ...setup.value?.heard_relays.map(({ id }) => id) ?? []];
   /** @param {Reading} reading */
-  const rank = reading => (isDiagnostic(reading) ? 6 : !meaningOf(reading)?.is_main ? 2 : /^°[CF]$/.test(reading.unit ?? "") ? 0 : 1)
+  const rank = reading => (isDiagnostic(reading) ? 6 : !meaningOf(reading)?.is_main ? 2 : isTemperature(reading) ? 0 : 1)
     + (switched.includes(reading.device) ? 3 : 0);
   return allDevices().flatMap(device => device.readings).filter(reading => !type || typeof reading.value === type).sort((one, other) => rank(one) - rank(other));
 }
@@ -78,7 +81,7 @@ function freeName(section, name) {
 }
 
 /**
- * Chooses where there is only one choice, and names an alarm after its sensor.
+ * Chooses where there is only one choice, and names an alarm after its sensor and its trouble.
  * @param {Draft} draft
  */
 function completeDraft(draft) {
@@ -88,7 +91,19 @@ function completeDraft(draft) {
     if (!choices.some(([value]) => value === draft.values[key])) draft.values[key] = described.need === "required" && choices.length === 1 ? choices[0][0] : "";
   }
   const reading = chosenReading(draft);
-  if (!draft.isNamed && draft.form.section === "alarm" && reading) draft.values.name = freeName("alarm", plainName(nameOf(reading.device)).toLowerCase() || "alarm");
+  if (draft.isNamed || draft.form.section !== "alarm" || !reading) return;
+  draft.values.name = freeName("alarm", plainName(`${nameOf(reading.device).slice(0, 26)} ${troubleOf(draft, reading)}`).toLowerCase() || "alarm");
+}
+
+/**
+ * What an alarm looks for, such as "too cold" or "open".
+ * @param {Draft} draft
+ * @param {Reading} reading
+ */
+function troubleOf({ values: { below, above, is, silent } }, reading) {
+  if (below && above) return "out of range";
+  if (below || above) return "too " + (isTemperature(reading) ? below ? "cold" : "warm" : below ? "low" : "high");
+  return silent ? "silent" : is ?? "";
 }
 
 /**
@@ -123,7 +138,8 @@ function setupField(draft, described) {
   const isListed = !value || choices?.some(([choice]) => choice === value);
   const control = choices
     ? element("select", { ...common, onchange: oninput, "data-key": `${key} ${value}` },
-      [["", need === "required" ? "Choose…" : UNSET_WORDS.get(key) ?? capitalized(unset)], ...isListed ? [] : [[value]], ...choices]
+      [["", need === "required" ? "Choose…" : UNSET_WORDS.get(key) ?? capitalized(unset)], ...isListed ? [] : [[value]],
+        ...choices.filter(([choice]) => choice !== unset || choice === value)]
         .map(([choice, words = choice]) => element("option", { value: choice, selected: choice === value }, words)))
     : element("input", {
       ...common, oninput, value, type: input === "secret" ? "password" : "text", autocapitalize: "off", autocomplete: input === "secret" ? "new-password" : "off",
@@ -162,10 +178,10 @@ async function saveDraft(draft) {
     await changeSetup(entryPath(form.section, name), members, { method: "PUT", body: JSON.stringify(typedValues(draft)) });
   } catch (error) {
     // Nobody can have changed an entry that does not exist yet.
-    if (error instanceof RequestError && error.status === 409 && !entry) draft.version = (await loadSetup()).version;
+    if (error instanceof RequestError && error.status === 409 && !entry) Object.assign(draft, { version: (await loadSetup()).version });
     const text = withLabels(form, messageOf(error)), key = error instanceof RequestError ? error.key : "";
     if (!form.fields.some(described => described.key === key)) throw new Error(text);
-    draft.error = { key, text: sentence(text) };
+    Object.assign(draft, { error: { key, text: sentence(text) } });
     throw new Error("nothing was saved");
   }
   return name;
@@ -205,5 +221,6 @@ function openForm(described, entry) {
 
 const FORM_NOTES = new Map(Object.entries({
   ntfy: "ntfy is a free app for alarms. The address below is random, and is your only password: keep it as it is.",
+  "state-control": "To learn which state is which, move the float by hand. The list marks its present state.",
   homeassistant: "Connect Home Assistant's MQTT integration to this broker. It then finds all sensors and relays.",
 }));

@@ -69,7 +69,7 @@ function openTest(section, name) {
     const subscription = notifierList.read()?.find(notifier => notifier.name === name)?.subscription;
     return [
       section === "upload" ? element("p", {}, "The test has passed, and the readings are on their way.")
-        : [subscription && subscriptionHelp(subscription), element("p", {}, "A test message was sent. Has it arrived?")],
+        : [subscription && subscriptionHelp(subscription), element("p", {}, `${subscription ? "Then tap “Test again”." : "A test message was sent."} Has it arrived?`)],
       element("div.choices", {}, button("Test again", test), button(section === "upload" ? "Done" : "It has arrived", closeSheet, { class: "primary" })),
     ];
   });
@@ -94,10 +94,11 @@ const STEPS = [
   },
   {
     section: "device", title: "Relays", purpose: "The Tasmota, Shelly and Zigbee relays that Covey may switch.", removal: "Covey will no longer switch it.",
-    obstacle: () => !setup.value?.heard_relays.length && "To add a relay, connect it as you would a sensor, and switch it once with its button or app.",
+    obstacle: () => !setup.value?.heard_relays.length && "To add a relay, connect it as you would a sensor, and switch it once with its button or app. "
+      + "ESPHome, a Shelly of Gen 1, and a relay with calibrated values need sudo covey edit.",
   },
   {
-    section: "control", title: "Controls", purpose: "A control switches a relay, as a thermostat does.", removal: "Its relay will be switched off.",
+    section: "control", title: "Controls", purpose: "A control switches a relay, as a thermostat does.", removal: "Its relay goes to its safe state, unless another rule or an override holds it.",
     obstacle: () => !relays.value?.length && "A control needs a relay.",
   },
   { section: "upload", title: "Uploads", purpose: "Optional. The gateway keeps the readings either way.", removal: "It will get no more readings." },

@@ -20,16 +20,18 @@ package struct AdjustedRules: Sendable {
     package init(alarms: [AlarmRule], controls: [ControlRule], notifiers: [String], adjustments: [String: Adjustment]) {
         self.alarms = alarms
         self.controls = controls
-        for (key, adjustment) in adjustments.sorted(by: { $0.key < $1.key }) {
-            var rule: (any AdjustableRule)?
+        for (key, stored) in adjustments.sorted(by: { $0.key < $1.key }) {
+            let control: Int? = controls.firstIndex { $0.key == key }
+            let alarm: Int? = alarms.firstIndex { $0.key == key }
+            let rule: (any AdjustableRule)? = if let control { controls[control] } else { alarm.map { alarms[$0] } }
+            let rest: Adjustment? = if let rule { stored.withoutEdited(in: rule) } else { stored }
+            guard let adjustment: Adjustment = rest else { continue }
             var fault: String?
             do {
-                if let place = controls.firstIndex(where: { $0.key == key }) {
-                    rule = controls[place]
-                    self.controls[place] = try adjustment.applied(to: controls[place])
-                } else if let place = alarms.firstIndex(where: { $0.key == key }) {
-                    rule = alarms[place]
-                    self.alarms[place] = try adjustment.applied(to: alarms[place])
+                if let control {
+                    self.controls[control] = try adjustment.applied(to: controls[control])
+                } else if let alarm {
+                    self.alarms[alarm] = try adjustment.applied(to: alarms[alarm])
                 } else {
                     let name = String(key.trimmingPrefix(AlarmRule.kind + "/"))
                     self.alarms.append(try adjustment.alarm(named: name, notifiers: notifiers))

@@ -2,7 +2,7 @@ import Catalogue
 package import Model
 
 /// A change that somebody has made to a rule on the page, or an alarm that was made there. It is checked whenever it is
-/// applied, as the configuration may have changed since. It ends when an edit changes a value that it has replaced.
+/// applied, as the configuration may have changed since. Each of its values ends when an edit changes that value.
 ///
 /// Stored as one JSON object: `limits`, `schedule`, `file` with those two as the configuration had them, `alarm`, `by`
 /// and `t`. `until_edit` says that an edit ends it.
@@ -53,7 +53,7 @@ package struct Adjustment: Hashable, Sendable {
     package static let limit = 256
     package static let periodLimit = 64
 
-    package let values: Values
+    package private(set) var values: Values
     /// The values of the configuration that ``values`` have replaced.
     package private(set) var original: Values
     /// `false` for a stored one that has outlasted edits so far. See ``adopting(_:)``.
@@ -92,9 +92,14 @@ package struct Adjustment: Hashable, Sendable {
 
     // MARK: Edits
 
-    /// `true` if the file has changed a value since this has replaced it.
-    package func isSuperseded(in rule: some AdjustableRule) -> Bool {
-        endsWithEdit && newAlarm == nil && Self.counterparts(of: values, in: rule) != original
+    /// Returns it without the values that the file has changed since it has replaced them; `nil` if none is left.
+    package func withoutEdited(in rule: some AdjustableRule) -> Adjustment? {
+        guard endsWithEdit, newAlarm == nil else { return self }
+        var rest: Adjustment = self
+        rest.values.limits = values.limits.filter { rule.numbers[$0.key] == original.limits[$0.key] }
+        if rule.schedule?.texts ?? [] != original.schedule { rest.values.schedule = [] }
+        rest.original = Self.counterparts(of: rest.values, in: rule)
+        return rest.values.isEmpty ? nil : rest
     }
 
     /// Returns it as if it had been made with the present file, so that only a later edit ends it.
@@ -110,7 +115,6 @@ package struct Adjustment: Hashable, Sendable {
     package func applied<Rule: AdjustableRule>(to rule: Rule) throws(Failure) -> Rule {
         guard newAlarm == nil else { throw Failure(text: "the configuration has an alarm of that name") }
         guard !rule.leeway.isLocked else { throw Failure(text: "the rule is locked") }
-        guard !isSuperseded(in: rule) else { throw Failure(text: "the file has been edited since") }
         var adjusted = rule
         for (key, value) in values.limits.sorted(by: <) {
             guard rule.numbers[key] != nil else { throw Failure(text: "the rule has no number for \(key)") }

@@ -46,7 +46,7 @@ extension ControlRule {
         longestRun = table.optional(
             "max_on", .ruleTime, unset: "no limit", inSite: true,
             field: FormField(.duration, "Longest run", suggestions: ["15 min", "30 min", "1 h", "2 h", "6 h", "12 h"]),
-            "The maximum continuous run time. If the control reaches it, `covey status` reports a condition.")
+            "The maximum continuous run time. Then the relay is switched off for a rest, and a fault is reported.")
         rest =
             table.when(table.has("max_on"), "with `max_on`") {
                 table.optional(

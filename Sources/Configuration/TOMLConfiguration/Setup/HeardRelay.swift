@@ -25,7 +25,15 @@ package struct HeardRelay: Hashable, Sendable {
     package init?(_ series: Series, in configuration: GatewayConfiguration) {
         guard let dialect: MQTTOutput.Dialect = Self.dialects[series.metric] else { return nil }
         let id: String = series.device.rawValue
-        let found: [(source: MQTTSource, topic: String)] = configuration.elements(of: id).flatMap {
+        let elements: [DeviceConfiguration] = configuration.elements(of: id).filter {
+            $0.mqtt?.decoder.name == dialect.rawValue
+        }
+        // The new entry takes the place of the wildcard, and would drop its calibrations and other settings.
+        guard elements.allSatisfy({ $0.policy == DevicePolicy(rules: $0.rules) }) else { return nil }
+        let plain: [DeviceConfiguration] = elements.filter {
+            $0.rules.isEmpty && $0.mqtt?.decoding.paths.isEmpty == true
+        }
+        let found: [(source: MQTTSource, topic: String)] = plain.flatMap {
             Self.topics(of: id, in: $0, dialect: dialect)
         }
         // A Tasmota has a topic for each relay, and one for its sensors, which stay with the wildcard.
@@ -52,9 +60,7 @@ package struct HeardRelay: Hashable, Sendable {
     private static func topics(of id: String, in element: DeviceConfiguration, dialect: MQTTOutput.Dialect)
         -> [(source: MQTTSource, topic: String)]
     {
-        guard let pattern = DevicePattern(element.id), let source: MQTTSource = element.mqtt,
-            source.decoder.name == dialect.rawValue
-        else { return [] }
+        guard let pattern = DevicePattern(element.id), let source: MQTTSource = element.mqtt else { return [] }
         let name = String(id.dropFirst(pattern.prefix.count).dropLast(pattern.suffix.count))
         return source.topics.compactMap { filter in
             let whole: String = dialect == .zigbee2mqtt && filter.hasSuffix("/#") ? String(filter.dropLast(2)) : filter

@@ -25,6 +25,13 @@ extension GatewayConfiguration {
             guard let lost: String = alarm.notify.first(where: { !notifiers.contains($0) }) else { continue }
             throw SetupRefusal("the locked alarm \(alarm.name) would no longer notify \(lost): use sudo covey edit")
         }
+        let ofBoard: String? = monitoring.notifiers.defaultNames.first {
+            !siteElements.contains(ElementName("notify", $0))
+        }
+        if let ofBoard, new.monitoring.notifiers.count > monitoring.notifiers.count {
+            throw SetupRefusal(
+                "alarms would reach either this one or \(ofBoard), which is in covey.toml: add it with sudo covey edit")
+        }
         let had: Set<String> = Set(relays.map(\.device))
         let present: Set<String> = relaysOfPeers.union(new.relays.map(\.device))
         for control in new.monitoring.controls {

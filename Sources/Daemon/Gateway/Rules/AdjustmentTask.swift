@@ -32,7 +32,7 @@ struct AdjustmentTask: Sendable {
         try await bucket.follow { await update() }
     }
 
-    /// Deletes the adjustments that an edit has ended, or they would return with the file's earlier value.
+    /// Deletes the adjusted values that an edit has ended, or they would return with the file's earlier value.
     private func followEdits() async {
         let changes: Changes = site.surroundings.configurationChanges()
         while await changes.next() {
@@ -41,9 +41,11 @@ struct AdjustmentTask: Sendable {
                 guard let rule: any AdjustableRule = configuration.monitoring.rule(withKey: key) else { continue }
                 if !adjustment.endsWithEdit {
                     try? await bucket.set(key, to: adjustment.adopting(rule).json)
-                } else if adjustment.isSuperseded(in: rule), hasNewestFile(of: key, since: adjustment.time) {
-                    try? await bucket.set(key, to: nil)
-                    site.surroundings.context.logger.notice("an edit has ended the adjustment of \(key)")
+                } else if case let rest = adjustment.withoutEdited(in: rule), rest != adjustment,
+                    hasNewestFile(of: key, since: adjustment.time)
+                {
+                    try? await bucket.set(key, to: rest?.json)
+                    site.surroundings.context.logger.notice("an edit has replaced an adjusted value of \(key)")
                 }
             }
         }

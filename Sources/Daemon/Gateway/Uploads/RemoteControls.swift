@@ -40,7 +40,7 @@ extension GatewayContext {
             }
             let state: RelayState? = states.first { $0.device == element.id }
             let kind: RemoteControl.Kind =
-                controlled.contains(element.id)
+                controlled.contains(element.id) || state?.isOverridden == true
                 ? .controlledRelay(override: state?.isOverridden == true ? state?.wanted : nil)
                 : .relay(isOn: state?.reported)
             return RemoteControl(kind, of: device, commandTopic: topic(of: device, isOfSite: isOfSite))

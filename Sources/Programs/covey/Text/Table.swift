@@ -1,8 +1,8 @@
 import Console
 
 /// Rows under headings, never wider than the terminal. If there is too little room, columns that may shrink do so, the
-/// widest first, but names only as far as they stay different. If that is not enough, counts become short, then optional
-/// columns disappear, the last first, and only then is everything cut.
+/// widest first, but names only as far as they stay different. If that is not enough, counts become short, then
+/// optional columns disappear, the last first, and only then is everything cut.
 struct Table {
     struct Column {
         let title: String

@@ -171,7 +171,11 @@ struct WebCommand: ParsableCommand {
                 ? "Whoever has this link may see all readings, but cannot change anything."
                 : "Whoever has this link may switch relays and change setpoints; covey web --read-only prints one for guests."
         ]
-        if setup { texts.append("For one hour, it also opens the set-up of alarms, relays, controls and uploads.") }
+        if setup {
+            texts.append("For one hour, it also opens the set-up of alarms, relays, controls and uploads.")
+        } else if !readOnly {
+            texts.append("To add alarms, relays and uploads in the browser, run covey web --setup.")
+        }
         if renew { texts.append("The earlier links are no longer valid.") }
         if let end = page.expiry, end < .now {
             texts.append("The certificate has expired: covey web --renew makes a new one.")

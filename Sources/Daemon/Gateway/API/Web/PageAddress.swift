@@ -1,4 +1,5 @@
 import Model
+import Posix
 import Settings
 import Synchronization
 import TOMLConfiguration
@@ -6,8 +7,8 @@ import TOMLConfiguration
 /// Where people reach the web UI, for the links in notifications. It is kept in memory, as those must not wait for a
 /// disk.
 ///
-/// A browser keeps its token for one address, so the link has the one that `covey web` has printed last. The bucket of
-/// the credentials has that as a JSON object with `host`.
+/// A browser keeps its token for one address, so the link has the one that `covey web` has printed last, or else the
+/// one that it would print. The bucket of the credentials has it as a JSON object with `host`.
 final class PageAddress: Sendable {
     fileprivate struct State {
         var isOpen: Bool = false
@@ -33,7 +34,9 @@ extension GatewayContext {
         let page: PageAddress.State = pageAddress.state.withLock { $0 }
         guard page.isOpen else { return nil }
         let configuration: GatewayConfiguration = configuration
-        let host: String? = configuration.site?.address?.host ?? page.host
+        let listen: String = configuration.api.webListen.host
+        let bound: String? = ["0.0.0.0", "::"].contains(listen) ? nil : listen
+        let host: String? = configuration.site?.address?.host ?? page.host ?? bound ?? FoundInterface.main?.host
         return configuration.site?.publicURL ?? host.map { "https://\($0):\(configuration.api.webListen.port)/" }
     }
 }

@@ -8,6 +8,8 @@ final class SetupLink: Sendable {
         let text: [UInt8]
         let files: [String: [UInt8]]
         let version: String
+        /// The adjustment that this change has written into the file.
+        let adjustment: (key: String, json: String)?
     }
 
     private struct Grant {

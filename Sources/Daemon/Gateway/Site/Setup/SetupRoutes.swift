@@ -65,6 +65,9 @@ struct SetupRoutes: Sendable {
     func undo(_ request: APIRequest) async throws -> APIResponse {
         try request.parameters.finish()
         guard let undo: SetupLink.Undo = link.undo else { throw APIError(.conflict, "there is nothing to undo") }
+        guard undo.version == newestVersion else { throw Self.outdated }
+        // It applies only with the earlier file, so no relay sees that file's own limits in between.
+        if let (key, json) = undo.adjustment { try await context.buckets.adjustments.set(key, to: json) }
         do {
             _ = try await apply(undo.text, files: undo.files, basedOn: undo.version) { _ in nil }
         } catch let refusal as SetupRefusal {
@@ -120,6 +123,7 @@ struct SetupRoutes: Sendable {
         let before: Base = try await base()
         guard before.version == version ?? "" else { throw Self.outdated }
         var text: SetupText = before.text
+        let adjustment: Adjustment? = context.live.adjustments[Self.key(of: entry)]
         do {
             guard !context.configuration.guardedEntries.contains(entry) else { throw SetupRefusal(Self.guarded) }
             try edit(&text)
@@ -130,7 +134,9 @@ struct SetupRoutes: Sendable {
                 }
             }
             if let made {
-                link.undo = SetupLink.Undo(text: Array(before.text.text.utf8), files: before.files, version: made)
+                link.undo = SetupLink.Undo(
+                    text: Array(before.text.text.utf8), files: before.files, version: made,
+                    adjustment: adjustment.map { (Self.key(of: entry), $0.json) })
             }
         } catch let refusal as SetupRefusal {
             let error = ErrorDocument {
