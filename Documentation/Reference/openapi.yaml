@@ -566,6 +566,7 @@ paths:
       summary: The forms of the set-up, the present entries, and the relays that can be added
       responses:
         '200': { description: Success, content: { application/json: { schema: { $ref: '#/components/schemas/Setup' } } } }
+        '409': { $ref: '#/components/responses/Error' }
         default: { $ref: '#/components/responses/Error' }
   /v1/setup/{section}/{name}:
     parameters:
@@ -584,6 +585,7 @@ paths:
         '200': { description: Success, content: { application/json: { schema: { $ref: '#/components/schemas/Setup' } } } }
         '400': { $ref: '#/components/responses/Error' }
         '422': { $ref: '#/components/responses/Error' }
+        '409': { $ref: '#/components/responses/Error' }
         default: { $ref: '#/components/responses/Error' }
     delete:
       tags: [setup]

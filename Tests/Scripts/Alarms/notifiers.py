@@ -76,8 +76,9 @@ assert doctor().count("accepts the login") == 6 and not lines and not requests a
 gateway.send("".join(f"%{byte:02X}" for byte in NAME.encode()), t=1)
 until("each service has it", lambda: len(lines) >= len(services) and requests and len(mails) >= 2)
 priorities = dict(ntfy="5", telegram="-", pushover="1", gotify="9", slack="-", discord="-", teams="-", healthchecks="fail", kuma="down")
-text = json.dumps(f"north: ALARM frost: {NAME}/t is 1, below 2")
-assert sorted(lines) == sorted(f"{service} {priority} {text}\n" for service, priority in priorities.items()), lines
+text = f"north: ALARM frost: {NAME}/t is 1, below 2"
+texts = dict.fromkeys(priorities, json.dumps(text)) | {"ntfy": json.dumps("Alarm: frost\n" + text)}
+assert sorted(lines) == sorted(f"{service} {priority} {texts[service]}\n" for service, priority in priorities.items()), lines
 assert requests == [("/frost", "active", dict(what=f"{NAME}/t", value="1"))], requests
 until("the wrong address is named", lambda: "nobody@example.org" in str(gateway.get("/v1/status")["conditions"]))
 assert mails == ["grower@example.org", "owner@example.org"], mails

@@ -82,7 +82,8 @@ def retained():
 
 north = Gateway("north", ENTRIES)
 send_level(1)
-alone = until("Home Assistant has all sensors", lambda: all(word in str(entities()) for word in ("tank", "wired", "copy")) and entities())
+WORDS = "tank", "wired", "copy", "heater__relay"
+alone = until("Home Assistant has all entities", lambda: all(word in str(entities()) for word in WORDS) and entities())
 north.stop()
 path = folder / "north.toml"
 path.write_text(path.read_text() + site("north", ports[0]))
@@ -93,7 +94,7 @@ send_level(2)
 count = len(broker.messages)
 until("the wired sensor goes on", lambda: any("wired" in topic and topic.startswith("covey-values/") for topic, _ in broker.messages[count:]))
 until("the derived series goes on", lambda: any(re.match("covey-values/.*copy", topic) and text == "2" for topic, text in broker.messages[:]))
-assert {topic for topic in entities() if any(word in topic for word in ("tank", "wired", "copy"))} == alone, (entities(), alone)
+assert {topic for topic in entities() if any(word in topic for word in WORDS)} == alone, (entities(), alone)
 assert command("heater", "first", "on") == "done"
 assert command("blind", "half", "set", "50") == "unknown"
 

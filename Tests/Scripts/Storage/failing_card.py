@@ -92,7 +92,7 @@ def order_by_commands(board, tokens):
     """Yields a sentence for each wrong answer."""
     (folder / "site.toml").write_text(site_file(frost=1))
     for command in [
-        "site apply site.toml", "site undo alarm frost", "devices retire motor", "web --json --phone Cleo", "web --revoke Anna",
+        "site undo alarm frost", "site apply site.toml", "devices retire motor", "web --json --phone Cleo", "web --revoke Anna",
         "override fan off --for 1d", "override valve end", "alarms silence too-warm --for 1d", "alarms ack damp",
         "state put modes second 2", "state put recipes second 2",
     ]:

@@ -92,7 +92,7 @@ function completeDraft(draft) {
   }
   const reading = chosenReading(draft);
   if (draft.isNamed || draft.form.section !== "alarm" || !reading) return;
-  draft.values.name = freeName("alarm", plainName(`${nameOf(reading.device).slice(0, 26)} ${troubleOf(draft, reading)}`).toLowerCase() || "alarm");
+  draft.values.name = freeName("alarm", plainName(`${nameOf(reading.device).slice(0, 26)} ${alarmTrouble(draft, reading)}`).toLowerCase() || "alarm");
 }
 
 /**
@@ -100,7 +100,7 @@ function completeDraft(draft) {
  * @param {Draft} draft
  * @param {Reading} reading
  */
-function troubleOf({ values: { below, above, is, silent } }, reading) {
+function alarmTrouble({ values: { below, above, is, silent } }, reading) {
   if (below && above) return "out of range";
   if (below || above) return "too " + (isTemperature(reading) ? below ? "cold" : "warm" : below ? "low" : "high");
   return silent ? "silent" : is ?? "";

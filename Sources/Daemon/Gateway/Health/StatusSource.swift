@@ -181,14 +181,21 @@ struct StatusSource: Sendable {
         guard let broker = configuration.brokers.first(where: { $0.name == name }), !broker.isSilentAlarmDeclared
         else { return false }
         let catalogue: Catalogue = context.catalogue
-        let sensors: [Series] = core.latest.all.map(\.reading.series).filter { series in
-            !series.device.isReport && series.device != .derived
-                && catalogue.meaning(of: series, on: nil).meaning.role != .diagnostic
-                && configuration.elements(of: series.device, in: context.directory).contains {
-                    $0.mqtt?.broker == broker.feed
-                }
+        var hasSlowSensor: Bool = false
+        for reading in core.latest.all.map(\.reading)
+        where !reading.series.device.isReport && reading.series.device != .derived {
+            let elements: [DeviceConfiguration] = configuration.elements(
+                of: reading.series.device, in: context.directory)
+            guard elements.contains(where: { $0.mqtt?.broker == broker.feed }) else { continue }
+            let meaning: SeriesMeaning = catalogue.meaning(of: reading.series, on: nil).meaning
+            if meaning.reportInterval != nil {
+                hasSlowSensor = true
+            } else if case .number = reading.value {
+                // Others, such as the state of a bridge, come only when they change.
+                return false
+            }
         }
-        return !sensors.isEmpty && sensors.allSatisfy { catalogue.traits(of: $0, on: nil).reportInterval != nil }
+        return hasSlowSensor
     }
 
     private func brokerSnapshot(
