@@ -11,7 +11,7 @@ extension PlantScenario {
     /// With those that need what only the simulator has.
     package static let all =
         scripted + examples + withOwner + singleEvents + regressions + unrelatedEvents + [
-            deadUplink, unsentAlarm, lostState, shortDrain, unheardGap, twoCauses, deafNotifier, powerDip,
+            deadUplink, unsentAlarm, lostState, shortDrain, unheardGap, renamedFault, twoCauses, deafNotifier, powerDip,
             waitingSilence,
             abandonedNursery,
         ]
@@ -317,6 +317,22 @@ extension PlantScenario {
         scenario.wait(36)
         scenario.during(.board(2, .deaf)) { $0.wait(16) }
         scenario.wait(30)
+        return scenario
+    }
+
+    /// A relay without power is renamed just before its fault is due. That makes it no second device.
+    package static var renamedFault: PlantScenario {
+        var scenario = PlantScenario("renamed-fault", boards: 3)
+        scenario.example = .coldStore
+        scenario.wait(7)
+        scenario.during(.blackout) { $0.wait(6) }
+        scenario.wait(20)
+        scenario.during(.deviceOff(.defrost)) { scenario in
+            scenario.wait(91)
+            scenario.add(.order(.edit(.renamedRelays), board: 2))
+            scenario.wait(42)
+        }
+        scenario.wait(100)
         return scenario
     }
 

@@ -28,7 +28,10 @@ struct FaultMachine: Sendable {
         for notifier in step.rules.notifiers where step.decides(notifier.duty) {
             let ends = FaultEnds(notifier, current: current.map(\.content), diagnosis, history)
             recoveries[notifier.duty] = ends.announce(overSince: earlier[notifier.duty] ?? [:], &step)
-            FaultBeginnings(notifier).announce(current.filter { recorder.isConfirmed($0.entry, step) }, &step)
+            let confirmed: [FactIndex.Item<Fault>] = current.filter {
+                recorder.isConfirmed($0.entry, step) && !history.isOfRemovedRelay($0.content)
+            }
+            FaultBeginnings(notifier).announce(confirmed, &step)
         }
     }
 
@@ -57,6 +60,8 @@ struct FaultMachine: Sendable {
 struct DutyHistory: Sendable {
     /// The gateway that holds the duty of each shared relay, and the time at which it took that duty.
     private var holders: [String: (gateway: String?, since: Duration)] = [:]
+    /// When an edit has removed or renamed each shared relay. Its last holder takes a while to withdraw its fault.
+    private var removals: [String: Duration] = [:]
     /// All peers that the duties have known in this run. A peer of an early version has no duties, and is never here.
     private var formerPeers: Set<String> = []
 
@@ -71,6 +76,14 @@ struct DutyHistory: Sendable {
                 holders[relay.device] = (holder, step.now)
             }
         }
+        for device in earlier.keys where holders[device] == nil { removals[device] = step.now }
+        guard !removals.isEmpty else { return }
+        removals = removals.filter { holders[$0] == nil && step.now - $1 < RuleTiming.faultHandoverTime }
+    }
+
+    /// Returns `true` for the failure of a relay that has just left the configuration.
+    func isOfRemovedRelay(_ fault: Fault) -> Bool {
+        fault.failure.map { !$0.isOfSensor && $0.board == nil && removals[$0.name] != nil } ?? false
     }
 
     /// Returns `true` if the relay has a new holder, which may not have recorded its fault yet.
