@@ -4,7 +4,7 @@ package import Model
 /// `true` for one sensor and `false` for another: a Zigbee contact is `true` while its door is closed.
 package struct StateNames: Hashable, Sendable {
     /// The names of a boolean about which nothing is known.
-    package static let plain: StateNames = StateNames(ofFalse: "false", ofTrue: "true")
+    package static let plain = StateNames(ofFalse: "false", ofTrue: "true")
     package static let nameLength: Int = 24
 
     /// By the last word of a metric.

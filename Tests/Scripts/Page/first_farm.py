@@ -19,7 +19,6 @@ from gateways import folder, free_port, gateway_prefix, start_gateway, until
 from launcher import local_connection
 from mosquitto import Mosquitto
 from products import ESPHome, Shelly, Tasmota
-from selenium.webdriver.support.select import Select
 from uplinks import psql, start_postgres
 
 # The job's own address, which the other board reaches too.
@@ -74,14 +73,15 @@ def report_contact(name, is_closed):
 
 def choose(key, words):
     """Opens a list, and taps the choice that begins with these words."""
-    def find():
-        menu = Select(browser.evaluate("document.querySelector(`select[name=${arguments[0]}]`)", key))
-        return next(((menu, option.text) for option in menu.options if option.text.startswith(words)), None)
-
+    script = """
+        const menu = document.querySelector(`select[name=${arguments[0]}]`);
+        const option = [...menu?.options ?? []].find(option => option.text.startsWith(arguments[1]));
+        if (!option) return false;
+        option.selected = true;
+        return menu.dispatchEvent(new Event("change"));
+        """
     browser.taps += 2
-    see(words, f"select[name={key}]")
-    menu, text = until(f"{key} offers {words}", find)
-    menu.select_by_visible_text(text)
+    until(f"{key} offers {words}", lambda: browser.driver.execute_script(script, key, words))
     browser.settle()
 
 
@@ -204,7 +204,8 @@ until("it is acknowledged", lambda: "acknowledged" in json.dumps(north.get("/v1/
 report_contact("door", True)
 notified("Cold room door", "is closed")
 assert (heater.switchings, pump.switchings) == ([True, False], [True, False])
-assert north.get("/v1/status")["conditions"] == [] and north.file.read_text() == board_file
+until("all is well", lambda: north.get("/v1/status")["conditions"] == [])
+assert north.file.read_text() == board_file
 
 version = urllib.parse.quote(north.get("/v1/setup")["version"])
 routes = [

@@ -58,7 +58,8 @@ struct CurrentValues: Sendable {
             guard let current, let undated else { return current ?? undated }
             // The ring's copy of a reading may overtake it, and has a rounded time.
             let isCopy: Bool = undated.origin == .ring && undated.value == current.value
-            return undated.time > current.time + (isCopy ? CurrentValues.tolerance : .zero) ? undated : current
+            let margin: Duration = isCopy ? CurrentValues.tolerance : .zero
+            return undated.time > current.time + margin ? undated : current
         }
 
         /// `true` if it has nothing but a reading that the ring had at the start.

@@ -19,8 +19,8 @@ final class GatewayContext: Sendable {
     let buckets: BuiltInBuckets
     let peerValues: PeerValues
     let valueTable: ValueTable = ValueTable()
-    let relayStates: RelayStates = RelayStates()
-    let pageAddress: PageAddress = PageAddress()
+    let relayStates = RelayStates()
+    let pageAddress = PageAddress()
     let transport: HTTPTransport
     let publishers: Publishers
     let uploads = UploadActivities()

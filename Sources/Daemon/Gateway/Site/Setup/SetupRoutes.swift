@@ -38,7 +38,7 @@ struct SetupRoutes: Sendable {
     func save(_ request: APIRequest) async throws -> APIResponse {
         let (id, isNew, version) = try request.read { ($0.text("form"), $0.text("new") != nil, $0.text("version")) }
         let entry = ElementName(request.arguments[0], request.arguments[1])
-        guard let form: SetupForm = SetupForm.all.first(where: { $0.id == id && $0.section == entry.section }) else {
+        guard let form = SetupForm.all.first(where: { $0.id == id && $0.section == entry.section }) else {
             throw APIError(.badRequest, "form= must name a form of that section", hint: "/v1/setup lists them")
         }
         guard let typed = try? [String: String](parsing: request.body) else {
