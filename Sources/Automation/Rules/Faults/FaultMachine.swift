@@ -76,7 +76,7 @@ struct DutyHistory: Sendable {
                 holders[relay.device] = (holder, step.now)
             }
         }
-        for device in earlier.keys where holders[device] == nil { removals[device] = step.now }
+        for device in earlier.keys.sorted() where holders[device] == nil { removals[device] = step.now }
         guard !removals.isEmpty else { return }
         removals = removals.filter { holders[$0] == nil && step.now - $1 < RuleTiming.faultHandoverTime }
     }
