@@ -1535,7 +1535,7 @@ components:
       type: object
       required: [version, can_undo, forms, entries, heard_relays, brokers, notes]
       properties:
-        version: { type: string, description: 'That of the site file, which each change must name; empty without one' }
+        version: { type: string, description: 'The version of the site file, which each change must name; empty without one' }
         can_undo: { type: boolean }
         forms: { type: array, items: { $ref: '#/components/schemas/SetupForm' } }
         entries: { type: array, items: { $ref: '#/components/schemas/SetupEntry' } }

@@ -23,7 +23,8 @@ struct RouteTable: Sendable {
         let refusesRoleFirst = related.contains { $0.limit == .own || $0.limit == .untilClientLeaves }
         if refusesRoleFirst {
             let least: APIRole = related.map(\.role).min() ?? .read
-            try Self.require(least > .control ? least : isRead ? .read : .control, of: role)
+            let usual: APIRole = isRead ? .read : .control
+            try Self.require(least > .control ? least : usual, of: role)
         }
         if found.isEmpty, isRead || refusesRoleFirst { throw notFound(path, related: related) }
         let methods = found.isEmpty ? [.get] : found.map(\.route.method)

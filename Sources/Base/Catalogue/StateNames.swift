@@ -7,7 +7,7 @@ package struct StateNames: Hashable, Sendable {
     package static let plain = StateNames(ofFalse: "false", ofTrue: "true")
     package static let nameLength: Int = 24
 
-    /// By the last word of a metric.
+    /// The usual names, by the last word of a metric.
     private static let usual: [Substring: StateNames] = {
         let switches: [Substring] = ["state", "level", "power", "output", "switched", "relay", "running"]
         var names: [Substring: StateNames] = [

@@ -161,7 +161,7 @@ package struct StoppedRing {
 
 /// Writes readings as CSV.
 private struct Rows {
-    private var csv: QueryCSV = QueryCSV()
+    private var csv = QueryCSV()
     private var sources: [LogID: [Quality: QueryCSV.Fields]] = [:]
 
     /// Returns `nil` if the row may need several lines.

@@ -6,7 +6,7 @@ import Testing
     private static let limits: [String: Int] = [
         "Guides/Alarms": 2100,
         "Guides/History": 1600,
-        "Guides/HomeAssistant": 900,
+        "Guides/HomeAssistant": 800,
         "Guides/MQTT": 2500,
         "Guides/Modbus": 1400,
         "Guides/OtherProtocols": 1500,
@@ -20,7 +20,7 @@ import Testing
         "Internals/Brokers": 1700,
         "Internals/Cluster": 1700,
         "Internals/Connectors": 2000,
-        "Internals/Site": 1350,
+        "Internals/Site": 1300,
         "Internals/Storage": 1100,
         "Internals/Testing": 2600,
         "Operation/Checklist": 400,

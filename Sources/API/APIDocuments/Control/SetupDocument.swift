@@ -85,7 +85,7 @@ package struct SetupDocument: Document {
     package init() {}
 
     package mutating func declare(_ member: inout Members) {
-        member("version", &version, "That of the site file, which each change must name; empty without one")
+        member("version", &version, "The version of the site file, which each change must name; empty without one")
         member("can_undo", &canUndo)
         member("forms", &forms)
         member("entries", &entries)

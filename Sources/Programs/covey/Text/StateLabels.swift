@@ -7,7 +7,7 @@ import Model
 /// The names of states for tables on a terminal. A pipe gets `true` and `false`, which scripts compare.
 final class StateLabels {
     private let client: DaemonClient?
-    /// By `DEVICE/METRIC`. The gateway is asked when a table has its first boolean.
+    /// The declared names, by `DEVICE/METRIC`. The gateway is asked when a table has its first boolean.
     private lazy var declared: [String: StateNames] = {
         let meanings: [MeaningDocument] = (try? client?.document("/v1/catalogue")) ?? []
         let pairs = meanings.compactMap { meaning in
