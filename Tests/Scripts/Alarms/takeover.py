@@ -47,7 +47,8 @@ def reporters(state, level):
     """Publishes the level. Returns the gateways that have notified this state."""
     broker.client.publish("tank", level, qos=1)
     notifications = [json.loads(payload) for topic, payload in broker.messages if topic == "site/alarms"]
-    return [notification["gateway"] for notification in notifications if notification["state"] == state]
+    # The survivor repeats a message, with its id, if the sender has died before it could report the delivery.
+    return list({each["id"]: each["gateway"] for each in notifications if each["state"] == state}.values())
 
 
 until("they share the broker", lambda: all(each.get("/v1/status")["brokers"][0]["shared"]["state"] == "shares" for each in gateways.values()))
