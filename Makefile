@@ -59,7 +59,7 @@ TEST_PACKAGES  := $(PORTABLE_PACKAGES) mosquitto-clients strace procps zsh fish 
     python3-serial python3-serial-asyncio chromium chromium-driver fonts-dejavu-core python3-selenium \
     python3-jsonschema python3-aiosmtpd keepalived modemmanager nginx-light wireguard-go wireguard-tools snmp snmpd $(GPIO_PACKAGES)
 
-.PHONY: help run test lint build release install format bench bench-covey soak sim sim-plant power-loss arm64 deb test-deb clean setup-build setup-run setup-test lab board
+.PHONY: help run test lint build release install format bench bench-covey soak sim sim-plant power-loss arm64 deb dist test-deb clean setup-build setup-run setup-test lab board
 .PHONY: slow-link many-sites stamp-events power-cuts screenshots modbus-soak spreadsheets test-statistics reference test-only test-program check-example lint-scripts docs
 .PHONY: test-system setup-portable record-times transcript
 .PHONY: test-pi test-arm64 bench-messages bench-growth bench-footprint bench-counts bench-stamps bench-modbus bench-traffic bench-first-view bench-page-bytes
@@ -98,6 +98,7 @@ Packages and documentation:
   make release           the installed program, static Swift, stripped
   make arm64             the same for Debian 13 and Raspberry Pi OS 13 on arm64
   make deb               Debian packages, and an apt repository: KEY=FINGERPRINT signs it
+  make dist              the files of a release in $(BUILD)/dist: both packages, their apt index, checksums (root)
   make install           into DESTDIR=/ PREFIX=/usr, with unit, users, udev rule and a first config
   make test-deb          the package in new trees of Debian 12 and 13: install, upgrade, return, remove, purge
   make test-container    builds the container image, and stores a reading in it
@@ -406,6 +407,10 @@ deb: release
 	mkdir -p "$(REPOSITORY)"
 	cp $(BUILD)/covey_*.deb "$(REPOSITORY)"
 	Deploy/debian/repository.sh "$(REPOSITORY)" "$(KEY)"
+
+dist: release arm64
+	$(call apt_install,$(DEB_PACKAGES))
+	Deploy/debian/dist.sh $(BUILD)/covey $(BUILD)/arm64/covey $(BUILD)/dist "$(KEY)"
 
 test-deb: deb
 	$(call apt_install,$(DEB_TEST_PACKAGES))

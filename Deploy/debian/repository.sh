@@ -24,8 +24,8 @@ apt-ftparchive -o APT::FTPArchive::Release::Origin=Covey -o APT::FTPArchive::Rel
 if [ -n "$key" ]; then
     gpg --batch --yes --local-user "$key" --armor --clearsign --output InRelease Release.new
     gpg --batch --yes --armor --export --output covey.asc "$key"
-    echo "apt repository: $PWD, signed; boards need its key, covey.asc"
+    echo "apt repository: signed; boards need its key, covey.asc"
 else
-    echo "apt repository: $PWD, not signed: apt refuses it without [trusted=yes]. To sign it: make deb KEY=FINGERPRINT"
+    echo "apt repository: not signed: apt refuses it without [trusted=yes]. To sign it, give make KEY=FINGERPRINT"
 fi
 mv Release.new Release
