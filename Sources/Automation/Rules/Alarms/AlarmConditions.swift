@@ -8,6 +8,8 @@ import Model
 /// | `when` is unknown | none, and that is a fault; the time does not count towards `hold` | stays |
 /// | `unless` is true, or was within `unless_after` | waits, at most for `unless_for` | stays |
 /// | `unless` is unknown, or the time is | begins; after a start, `unless` has 15 s for its first value | stays |
+///
+/// The elapsed times of `unless` and `unless_after` are not saved, so a restart resets them.
 struct AlarmConditions: Sendable {
     private enum State {
         case armed

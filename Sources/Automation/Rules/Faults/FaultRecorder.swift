@@ -111,6 +111,8 @@ struct FaultRecorder: Sendable {
     }
 
     /// Returns a test for the series whose broker all present gateways have lost, or from which this board is cut off.
+    ///
+    /// A device whose entries use different brokers has no single route, so the loss of one pauses none of its holds.
     func unreachableSeries(_ step: Step) -> (SiteSeries) -> Bool {
         let outages: [FactIndex.Item<Fault>] = step.index.faults.filter { $0.content.kind == .brokerUnavailable }
         let lostBrokers: [RuleSet.Route] = outages.filter { entry, fault in

@@ -7,6 +7,8 @@ import Model
 /// |---|---|
 /// | older than `max_age` of its alarms | history |
 /// | from a broker's queue, so that it may be old or superseded | the last of a burst counts, and the others are history |
+///
+/// Without stamps, queued messages that carry their own time are no burst, so each of them counts.
 struct Backlog: Sendable {
     /// A burst is over after this time without a reading.
     private static let quietTime = Duration.seconds(1)
