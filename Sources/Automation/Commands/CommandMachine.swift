@@ -31,7 +31,8 @@ package struct CommandMachine: Sendable {
         case answer(UInt64, CommandOutcome)
         /// A request to this gateway's store of claims.
         case claims(device: String, StateRequest)
-        /// A line of the audit trail. With a ticket, ``Event/recorded(device:ticket:)`` must follow.
+        /// A line of the audit trail. With a ticket, ``Event/recorded(device:ticket:)`` must follow. Each gateway
+        /// records its own view, so `unknown` may appear beside the real outcome.
         case audit(device: String, String, ticket: UInt64?)
         /// Send the command to its device once, and not at all after `before`.
         case perform(UInt64, Command, before: Duration)

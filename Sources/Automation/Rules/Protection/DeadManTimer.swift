@@ -3,7 +3,8 @@ import Model
 /// Decides when the dead man's timer of a relay that is on is renewed, and notices when it has run out.
 ///
 /// A renewal is an `on`, and would start a relay whose report of off was lost. So the relay is asked first. One that
-/// does not answer gets the renewal all the same, as not every device can be asked.
+/// does not answer gets the renewal all the same, as not every device can be asked. A custom relay without a rule gets
+/// no renewals after a restart, so its timer then runs out.
 struct DeadManTimer: Sendable {
     enum Action {
         case ask

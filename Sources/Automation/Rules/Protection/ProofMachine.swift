@@ -11,6 +11,8 @@ import Model
 /// | off | | the time counts anew |
 ///
 /// Only a relay that follows its `off` is locked out. Any other may have lost its power, or this gateway its network.
+/// A custom relay that has not reported since a restart is therefore stopped without a fault or a pause. The count
+/// towards `proof_within` is not saved, and starts over at a restart.
 struct ProofMachine: Sendable {
     /// The time without a proof in this run of the relay.
     private struct Count: Sendable {

@@ -8,7 +8,8 @@ import Model
 /// | interrupted | running again, with the time that it has used; over when it has lasted as long as a rest |
 /// | resting | after `rest`, running from the beginning, unless the limit was reached meanwhile |
 ///
-/// A time in which nobody has watched the relay counts, unless the relay is found off afterwards.
+/// A time in which nobody has watched the relay counts, unless the relay is found off afterwards. A run that began
+/// while the card was full is not saved, so a restart stops it until the next reading.
 ///
 /// Invariant: after ``store(isRunning:hasYielded:_:)``, the fact set has at most one run of the control.
 struct ControlRun {

@@ -78,6 +78,9 @@ struct RelayMachine: Sendable {
 
     /// Records which relays have a link. A gateway that does not reach a shared relay passes its duty on.
     ///
+    /// Relays that are interlocked or alternate move together. If no gateway reaches all of them, the gateways take
+    /// turns.
+    ///
     /// - Parameter obstacles: Why nothing can be sent, by device.
     mutating func setReadiness(_ obstacles: [String: String], _ step: inout Step) {
         for relay in step.rules.relays {

@@ -2,6 +2,9 @@ import Model
 
 /// The pauses before a relay gets back a state that something else has changed. That may be a person, a program, or a
 /// protection that reports nothing, so Covey tries less and less often, but never gives up.
+///
+/// The first restoration comes within a second. An `off` for a protection, an override or a trip always comes within
+/// seconds.
 struct Restorations: Sendable {
     /// A state that has lasted this long ends the counting. It is also the longest pause.
     private static let calmTime = Duration.seconds(300)

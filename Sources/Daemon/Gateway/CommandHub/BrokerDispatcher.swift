@@ -29,7 +29,8 @@ struct BrokerDispatcher: Sendable {
     let files: DataDirectory
     let reject: @Sendable (_ topic: String, _ reason: String) -> Void
 
-    /// The names below which it takes commands.
+    /// The names below which it takes commands. For some seconds after a power cut, an order to the site's name may get
+    /// no answer.
     private var addressees: [String] { site.map { $0 == gateway ? [$0] : [gateway, $0] } ?? [gateway] }
     private var setPrefix: BucketKey { StateTopics.setPrefix(at: link) }
 
