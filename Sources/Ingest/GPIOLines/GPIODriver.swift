@@ -13,6 +13,8 @@ import Threads
 /// The line stays requested while ``run(_:)`` runs. If the chip is missing, in use or removed, it throws a
 /// ``GPIOError``. The supervisor then runs the driver again, and a count continues at its last value. After a
 /// restart or a reload, the port provides that. Its first reading has the quality `edges-missed`.
+///
+/// A line that another program has held is used within a minute of its release, or at once after a reload.
 package final class GPIODriver: Driver {
     /// State that is kept between runs.
     private struct Memory {

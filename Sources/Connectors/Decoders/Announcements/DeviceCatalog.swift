@@ -28,6 +28,8 @@ package struct AnnouncementSource: Hashable, Sendable {
         self.base = base
     }
 
+    /// The topics of the announcements. The gateway never asks for them on `BASE/status`, because that topic belongs to
+    /// Home Assistant.
     package var filters: [String] {
         switch format {
         case .homeAssistant: [base + "/+/+/config", base + "/+/+/+/config"]

@@ -5,7 +5,8 @@ import Devices
 import Model
 import Posix
 
-/// `http`: each request is one message, which is answered once its readings are durable.
+/// `http`: each request is one message, which is answered once its readings are durable. A client may disconnect
+/// without waiting for that.
 struct HTTPDriver: LocalDriver {
     let settings: PostSettings
 

@@ -80,6 +80,7 @@ struct BrokerDispatcher: Sendable {
             }
             return
         }
+        // With MQTT 3.1.1, only a message that was published before the gateway connected has this flag.
         if message.isRetained {
             return reject(
                 message.topic, "it is retained, and would be repeated with every connection: publish it without retain")

@@ -156,6 +156,7 @@ class Client:
             return parse_output(output) | unreadable
         if len(oids) == 1:
             return {oids[0]: Reading(error=f"the agent cannot read {oids[0]}: {' '.join(errors.split())}")}
+        # The request may be too large for the device. `--per-request` starts with smaller ones.
         half = len(oids) // 2
         self.batch_size = min(self.batch_size, half)
         return await self.get(oids[:half]) | await self.get(oids[half:])
