@@ -5,6 +5,9 @@ import Synchronization
 
 /// Has a copy of each message while it is being read, in memory that outlasts a crash. For any thread.
 ///
+/// This needs the socket's folder to be in memory, as `/run/covey` is. A message counts as the same one after the next
+/// crash only if its topic and payload are identical.
+///
 /// | bytes of a slot | content |
 /// |---|---|
 /// | 0 to 3 | the bytes of the topic, plus 1; 0 if the slot is free. It is written last |
