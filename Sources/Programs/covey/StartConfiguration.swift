@@ -8,6 +8,9 @@ import TOMLConfiguration
 ///
 /// A mistake in the file fails a start, so that the person who restarts the service sees it. After a power cut nobody
 /// is there, so the service's next attempt uses the last valid configuration.
+///
+/// A damaged file is replaced at once: one that is missing or empty, has zeros, or is its last version cut off within a
+/// line. Outside of the service, the copy must be in the default `data_dir`, or in one that the file still names.
 struct StartConfiguration {
     enum Origin {
         case file

@@ -9,6 +9,9 @@ import Threads
 ///
 /// Memory is authoritative. A file is read once, and verified by its copy. A change takes effect at once, and stays in
 /// the ``SaveQueue`` until both files are synced. Paths are relative, and must be those of a ``DataFile``.
+///
+/// A gateway notices a deleted file within a minute. Up to eight damaged originals of a small file are kept, two of
+/// `statistics.db`, and three of the ring.
 package final class DataDirectory: Sendable {
     package enum Level: Sendable {
         case notice, warning, error

@@ -2,6 +2,8 @@
 ///
 /// A board that has lost all peers is either the last survivor, or has lost its own network. Only the survivor gets
 /// answers from sensors, relays, polled devices or notifiers. The other must not conclude anything from silence.
+/// The board also tries to connect to the sensors that use the virtual IP, as they may send too seldom to prove that
+/// its network works. When that returns, it checks its unpublished values and unsent alarms against those of its peers.
 ///
 /// The answers, from the weakest suspicion to the strongest:
 ///

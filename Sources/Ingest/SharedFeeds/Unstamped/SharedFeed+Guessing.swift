@@ -11,6 +11,9 @@ import Model
 //
 // A starting gateway looks for peers for up to 10 s, and acknowledges nothing meanwhile. It drops the messages that
 // they stored in its absence, works through its backlog, and then takes over its share of the topics.
+//
+// The same applies to last wills, and while `covey status` shows a broker's stamps as `waiting`. Changing the broker's
+// address clears the messages that a gateway keeps for other owners.
 
 // Without stamps, these events cause duplicates or losses. A backlog is what the broker queued during an absence.
 //
