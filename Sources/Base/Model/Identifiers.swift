@@ -100,11 +100,13 @@ extension BootID: CustomStringConvertible {
 /// Name of a device, from the configuration, a topic or a message: 1 to ``Limits/deviceNameBytes`` bytes of UTF-8. May
 /// contain any letters, spaces and slashes. Names that differ only in their Unicode composition are equal.
 package struct DeviceID: Hashable, Comparable, Sendable {
-    package let rawValue: String
+    private let name: HashedText
 
     package init(_ rawValue: String) {
-        self.rawValue = rawValue
+        name = HashedText(rawValue)
     }
+
+    package var rawValue: String { name.text }
 
     /// `nil` if `text` is empty, too long, only spaces, or contains a control character.
     package init?(validating text: String) {
@@ -115,6 +117,8 @@ package struct DeviceID: Hashable, Comparable, Sendable {
     }
 
     package static func < (left: DeviceID, right: DeviceID) -> Bool { left.rawValue < right.rawValue }
+
+    package func _rawHashValue(seed: Int) -> Int { name._rawHashValue(seed: seed) }
 }
 
 extension DeviceID: CustomStringConvertible {

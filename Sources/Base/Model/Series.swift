@@ -47,6 +47,7 @@ extension Series: Hashable, Comparable {
     }
 
     package func hash(into hasher: inout Hasher) { hasher.combine(storage.hash) }
+    package func _rawHashValue(seed: Int) -> Int { UInt64(truncatingIfNeeded: storage.hash).tableHash(seed: seed) }
 
     package static func < (left: Series, right: Series) -> Bool {
         (left.device, left.metric, left.unit ?? "") < (right.device, right.metric, right.unit ?? "")

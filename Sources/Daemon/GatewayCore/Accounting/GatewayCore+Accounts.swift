@@ -69,10 +69,9 @@ extension GatewayCore {
     /// another are in no record: the start finds only that 2 are gone. The 5 appear when they are uploaded, which
     /// proves that 5 more are gone.
     private mutating func recoverUncounted(at sink: Int, now: MonotonicInstant) {
-        let grown = sinks[sink].account.drainGrown()
-        let streams = sinks[sink].account.streams
-        let suspects = grown.filter { streams[$0]?.completed ?? 0 > ledger[$0].stored }
+        let suspects = sinks[sink].account.drainGrown(beyond: ledger)
         guard !suspects.isEmpty else { return }
+        let streams = sinks[sink].account.streams
         var rest = uncountedReadings(streams)
         guard rest > 0 else { return }
         let early = earlyReadings

@@ -42,6 +42,7 @@ package struct Ledger: Sendable {
         }
 
         mutating func store(_ count: UInt64) {
+            precondition(waiting >= count, "\(count) readings stored, \(waiting) were waiting")
             waiting -= count
             counts.stored += count
         }
@@ -78,6 +79,7 @@ package struct Ledger: Sendable {
     package func contains(_ device: DeviceID) -> Bool { streams[device] != nil }
     package subscript(device: DeviceID) -> StreamCounts { streams[device]?.counts ?? StreamCounts() }
     package func waiting(_ device: DeviceID) -> UInt64 { streams[device]?.waiting ?? 0 }
+    func stored(_ device: DeviceID) -> UInt64 { streams[device]?.counts.stored ?? 0 }
 
     package var total: StreamCounts {
         streams.values.reduce(into: StreamCounts()) { $0.add($1.counts) }
@@ -105,9 +107,7 @@ package struct Ledger: Sendable {
 
     /// Readings of `device` are durable.
     package mutating func store(_ count: Int, from device: DeviceID) {
-        let waiting = waiting(device)
-        precondition(waiting >= UInt64(count), "\(device): \(count) readings stored, \(waiting) were waiting")
-        streams[device]?.store(UInt64(count))
+        streams[device, default: Stream()].store(UInt64(count))
         grown.insert(device)
     }
 

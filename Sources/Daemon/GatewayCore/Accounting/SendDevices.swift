@@ -23,7 +23,7 @@ package struct SendDevices: Hashable, Sendable {
         range = first.offset..<first.offset.advanced(by: readings.count)
         places.reserveCapacity(readings.count)
         digest = readings.reduce(into: RunDigest()) { $0.add($1) }.rawValue
-        var known: [DeviceID: UInt16] = [:]
+        var known = [DeviceID: UInt16](minimumCapacity: min(readings.count, Limits.devices))
         for stored in readings {
             let device = stored.reading.series.device
             if let last = places.last, devices[Int(last)] == device {

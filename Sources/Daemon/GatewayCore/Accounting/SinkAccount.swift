@@ -10,7 +10,7 @@ package struct SinkAccount: Sendable {
     package private(set) var unattributed = UploadCounts()
     /// The devices of the readings in chunks that are under way.
     private var known: [SendDevices] = []
-    /// Streams that have completed readings since ``drainGrown()``.
+    /// Streams that have completed readings since ``drainGrown(beyond:)``.
     private var grown: Set<DeviceID> = []
     /// `false` until the start has restored the account.
     private(set) var isOpen = false
@@ -102,10 +102,11 @@ package struct SinkAccount: Sendable {
         checkpoint.takenAt = nil
     }
 
-    /// Returns the streams that have completed readings since the last call, ascending.
-    mutating func drainGrown() -> [DeviceID] {
+    /// Returns the streams that have completed readings since the last call, and more than the ledger has stored. They
+    /// are ascending.
+    mutating func drainGrown(beyond ledger: Ledger) -> [DeviceID] {
         defer { grown.removeAll(keepingCapacity: true) }
-        return grown.sorted()
+        return grown.filter { streams[$0]?.completed ?? 0 > ledger.stored($0) }.sorted()
     }
 
     /// Adds completed readings whose stream is not known.

@@ -59,6 +59,10 @@ package struct LatestTable: Sendable {
         let series: Series
         let owner: NodeID?
 
+        func _rawHashValue(seed: Int) -> Int {
+            series._rawHashValue(seed: seed ^ Int(truncatingIfNeeded: owner?.low ?? 0))
+        }
+
         static func < (left: Key, right: Key) -> Bool {
             if left.series != right.series { return left.series < right.series }
             guard let one = left.owner, let other = right.owner else { return left.owner == nil && right.owner != nil }

@@ -66,10 +66,10 @@ struct PublishQueue: Sendable {
     private var nextTicket: UInt64 = 0
     private var waiting = Deque<Item>()
     private var waitingBytes = 0
-    private var latest: [String: Item] = [:]
+    private var latest: [HashedText: Item] = [:]
     /// The topics whose latest values have expired.
     private var overdue: Set<String> = []
-    private var latestOrder = Deque<String>()
+    private var latestOrder = Deque<HashedText>()
     /// Retained values that are each sent, in order. A topic with some has no entry in ``latest``.
     private var events = Deque<Item>()
     private var eventCounts: [String: Int] = [:]
@@ -125,20 +125,21 @@ struct PublishQueue: Sendable {
         if !events.isEmpty, eventCounts[topic] != nil { return append(event: payload, topic: topic, expiry: expiry) }
         if !overdue.isEmpty { overdue.remove(topic) }
         let item = Item(topic: topic, payload: payload, retain: true, ticket: nil, expiry: expiry)
-        if latest.updateValue(item, forKey: topic) != nil {
+        let key = HashedText(topic)
+        if latest.updateValue(item, forKey: key) != nil {
             superseded += 1
         } else if latest.count > limits.latestTopics {
-            latest[topic] = nil
+            latest[key] = nil
             droppedLatest += 1
         } else {
-            latestOrder.append(topic)
+            latestOrder.append(key)
         }
     }
 
     /// Queues a retained value that no later one replaces.
     mutating func append(event payload: [UInt8], topic: String, expiry: MonotonicInstant? = nil) {
         if !overdue.isEmpty { overdue.remove(topic) }
-        if latest.removeValue(forKey: topic) != nil { superseded += 1 }
+        if latest.removeValue(forKey: HashedText(topic)) != nil { superseded += 1 }
         events.append(Item(topic: topic, payload: payload, retain: true, ticket: nil, expiry: expiry))
         eventCounts[topic, default: 0] += 1
         if events.count > limits.events, let oldest = popEvent() { skip(oldest) }
@@ -171,10 +172,10 @@ struct PublishQueue: Sendable {
                 skip(event)
                 continue
             }
-            if isLatest, let topic = latestOrder.popFirst() {
-                guard let item = latest.removeValue(forKey: topic) else { continue }
+            if isLatest, let key = latestOrder.popFirst() {
+                guard let item = latest.removeValue(forKey: key) else { continue }
                 guard let expiry = item.expiry, expiry <= now else { return item }
-                if overdue.count < limits.latestTopics { overdue.insert(topic) } else { droppedLatest += 1 }
+                if overdue.count < limits.latestTopics { overdue.insert(key.text) } else { droppedLatest += 1 }
                 continue
             }
             guard let item = waiting.popFirst() else { return nil }
@@ -203,7 +204,7 @@ struct PublishQueue: Sendable {
     /// the newest of each topic is queued again.
     mutating func disconnected() -> [Ticket] {
         let sent = inFlight.values.sorted { $0.number < $1.number }.map(\.item)
-        let unconfirmed = (sent + exchange(&events, with: [])).filter { $0.ticket == nil && latest[$0.topic] == nil }
+        let unconfirmed = (sent + exchange(&events, with: [])).filter { $0.ticket == nil && latest[HashedText($0.topic)] == nil }
         for item in unconfirmed { offer(topic: item.topic, payload: item.payload, expiry: item.expiry) }
         eventCounts = [:]
         inFlight = [:]

@@ -4,6 +4,8 @@ package import Model
 package struct StampEpoch: Hashable, Sendable {
     let run: UInt64
     let birth: UInt64
+
+    package func _rawHashValue(seed: Int) -> Int { (run ^ birth).tableHash(seed: seed) }
 }
 
 /// The messages of one epoch, and so of one topic, on one route.
@@ -23,7 +25,7 @@ package struct StampStream: Hashable, Comparable, Sendable {
     /// Half of a route's id is enough, as only the routes of one topic must differ.
     package static func route(of id: UInt64) -> UInt32 { UInt32(truncatingIfNeeded: id ^ id >> 32) }
 
-    package func hash(into hasher: inout Hasher) { hasher.combine(run ^ birth ^ UInt64(route) << 32) }
+    package func _rawHashValue(seed: Int) -> Int { (run ^ birth ^ UInt64(route) << 32).tableHash(seed: seed) }
 
     package static func < (left: StampStream, right: StampStream) -> Bool {
         (left.run, left.route, left.birth) < (right.run, right.route, right.birth)
