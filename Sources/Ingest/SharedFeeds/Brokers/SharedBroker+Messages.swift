@@ -72,7 +72,7 @@ extension SharedBroker {
         }
         comparison.record(messages)
         var remaining = guesses.decisions[...]
-        var taken = StampSet()
+        var taken = StampSet(capacity: messages.count - guessed.count)
         var needsAcknowledgement = false
         let owners = owners
         let decisions = messages.map { message in

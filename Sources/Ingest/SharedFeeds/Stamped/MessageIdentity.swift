@@ -86,7 +86,8 @@ struct MessageIdentity: Sendable {
     }
 
     mutating func note(_ set: StampSet) {
-        for stream in set.parts.keys.sorted() { note(stream) }
+        let unknown: [StampStream] = set.parts.keys.filter { routes[$0.epoch]?.contains($0.route) != true }
+        for stream in unknown.sorted() { note(stream) }
     }
 
     mutating func forget(_ streams: [StampStream]) {

@@ -20,14 +20,14 @@ extension StampSet {
         var page: [UInt8] = []
         var previous: (stream: StampStream, hour: UInt32)?
         for (stream, part) in parts.sorted(by: { $0.key < $1.key }) {
-            for start in stride(from: 0, to: part.numbers.ranges.count, by: Self.rangesAtOnce) {
-                let ranges = part.numbers.ranges[start...].prefix(Self.rangesAtOnce)
+            for start in stride(from: 0, to: part.rangeCount, by: Self.rangesAtOnce) {
+                let ranges: Range<Int> = start..<min(start + Self.rangesAtOnce, part.rangeCount)
                 let end = page.count
-                Self.write(stream, part.hour, ranges, after: previous, to: &page)
+                Self.write(stream, part, ranges, after: previous, to: &page)
                 if page.count > StateKey.valueBytes {
                     pages.append(Array(page[..<end]))
                     page = []
-                    Self.write(stream, part.hour, ranges, after: nil, to: &page)
+                    Self.write(stream, part, ranges, after: nil, to: &page)
                 }
                 previous = (stream, part.hour)
             }
@@ -36,20 +36,21 @@ extension StampSet {
     }
 
     private static func write(
-        _ stream: StampStream, _ hour: UInt32, _ ranges: ArraySlice<Range<Offset>>,
+        _ stream: StampStream, _ part: Part, _ ranges: Range<Int>,
         after previous: (stream: StampStream, hour: UInt32)?, to page: inout [UInt8]
     ) {
         var flags = UInt8(ranges.count - 1) << 4
         if stream.run != previous?.stream.run { flags |= hasRun }
         if stream.route != previous?.stream.route { flags |= hasRoute }
-        if hour != previous?.hour { flags |= hasHour }
+        if part.hour != previous?.hour { flags |= hasHour }
         page.append(flags)
         if flags & hasRun != 0 { page.append(fixed: stream.run) }
         if flags & hasRoute != 0 { page.append(fixed: stream.route) }
-        if flags & hasHour != 0 { page.append(varint: UInt64(hour)) }
+        if flags & hasHour != 0 { page.append(varint: UInt64(part.hour)) }
         page.append(varint: stream.birth - (flags & (hasRun | hasRoute) == 0 ? previous?.stream.birth ?? 0 : 0))
         var end: UInt64 = 0
-        for range in ranges {
+        for index in ranges {
+            let range: Range<Offset> = part.range(at: index)
             page.append(varint: range.lowerBound.rawValue - end)
             page.append(varint: range.length)
             end = range.upperBound.rawValue
@@ -68,13 +69,13 @@ extension StampSet {
             if flags & Self.hasHour != 0 { hour = UInt32(try reader.count(limit: Int(Self.lastHour), "hour")) }
             let base = flags & (Self.hasRun | Self.hasRoute) == 0 ? stream.birth : 0
             stream = StampStream(run: run, route: route, birth: try Self.number(after: base, &reader))
-            var part = Part(hour: hour)
+            var part = Part()
             var end: UInt64 = 0
             for _ in 0...flags >> 4 {
                 let first = try Self.number(after: end, &reader)
                 end = try Self.number(after: first, &reader)
                 guard first < end else { throw .invalid("range of stamps") }
-                part.numbers.insert(Offset(first)..<Offset(end))
+                part.insert(Offset(first)..<Offset(end), hour: hour)
             }
             parts[stream, default: Part()].formUnion(part)
         }

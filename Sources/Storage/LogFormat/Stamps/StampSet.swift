@@ -53,18 +53,15 @@ package struct StampMark: Hashable, Sendable {
 ///
 /// Sets are merged by union, in any order and any number of times. To forget a part causes duplicates at worst.
 package struct StampSet: Hashable, Sendable {
-    package struct Part: Hashable, Sendable {
-        package internal(set) var numbers = OffsetRanges()
-        /// The latest of its messages.
-        package internal(set) var hour: UInt32 = 0
-    }
-
     package internal(set) var parts: [StampStream: Part] = [:]
 
     /// The year 2209.
     static let lastHour: UInt32 = 1 << 21 - 1
 
     package init() {}
+
+    /// Makes room for so many streams.
+    package init(capacity: Int) { parts.reserveCapacity(capacity) }
 
     package init(_ marks: some Sequence<StampMark>) {
         for mark in marks { insert(mark) }
@@ -79,15 +76,17 @@ package struct StampSet: Hashable, Sendable {
     package subscript(stream: StampStream) -> OffsetRanges { parts[stream]?.numbers ?? OffsetRanges() }
 
     package func contains(_ mark: StampMark) -> Bool {
-        parts[mark.stream]?.numbers.contains(Offset(mark.number)) ?? false
+        parts[mark.stream]?.contains(Offset(mark.number)) ?? false
     }
 
     /// Returns by how many its ranges have grown: -1, 0 or 1.
     @discardableResult
-    package mutating func insert(_ mark: StampMark) -> Int { parts[mark.stream, default: Part()].insert(mark) }
+    package mutating func insert(_ mark: StampMark) -> Int {
+        parts[mark.stream, default: Part()].insert(mark.range, hour: mark.hour)
+    }
 
     package mutating func insert(_ numbers: Range<UInt64>, of stream: StampStream) {
-        parts[stream, default: Part()].numbers.insert(Offset(numbers.lowerBound)..<Offset(numbers.upperBound))
+        parts[stream, default: Part()].insert(Offset(numbers.lowerBound)..<Offset(numbers.upperBound), hour: 0)
     }
 
     /// The part that belongs to these streams.
@@ -104,7 +103,9 @@ package struct StampSet: Hashable, Sendable {
     }
 
     /// Takes the time of this set's size, however large `other` is. So does ``intersection(_:)``.
-    package func subtracting(_ other: StampSet) -> StampSet { mapNumbers { $1.subtracting(other[$0]) } }
+    package func subtracting(_ other: StampSet) -> StampSet {
+        parts.reduce(into: StampSet()) { $0.parts[$1.key] = $1.value.subtracting(other.parts[$1.key] ?? Part()) }
+    }
 
     package func intersection(_ other: StampSet) -> StampSet { mapNumbers { $1.intersection(other[$0]) } }
 
@@ -133,22 +134,8 @@ package struct StampSet: Hashable, Sendable {
 
     /// Each lost message divides a range. This forgets the shortest ranges of a stream that has too many.
     package mutating func limitRanges(of stream: StampStream) {
-        guard let numbers = parts[stream]?.numbers, numbers.ranges.count > 256 else { return }
-        parts[stream]?.numbers = numbers.bounded(to: 128)
-    }
-}
-
-extension StampSet.Part {
-    fileprivate mutating func insert(_ mark: StampMark) -> Int {
-        let before = numbers.ranges.count
-        numbers.insert(mark.range)
-        hour = max(hour, mark.hour)
-        return numbers.ranges.count - before
-    }
-
-    mutating func formUnion(_ other: StampSet.Part) {
-        for range in other.numbers.ranges { numbers.insert(range) }
-        hour = max(hour, other.hour)
+        guard let part: Part = parts[stream], part.rangeCount > 256 else { return }
+        parts[stream] = Part(numbers: part.numbers.bounded(to: 128), hour: part.hour)
     }
 }
 
