@@ -17,6 +17,32 @@ import Testing
         return Array(notice.utf8).withUnsafeBytes { StampNotice($0) }.flatMap { claimed?.verified(by: $0) }
     }
 
+    @Test func `a set has the same numbers as plain ranges, after any insertions and subtractions`() {
+        let stream = StampStream(run: 1, route: 2, birth: 3)
+        var random = SeededRandom(seed: 5)
+        func make() -> (StampSet, OffsetRanges) {
+            var set = StampSet()
+            var plain = OffsetRanges()
+            for _ in 0..<Int.random(in: 0...4, using: &random) {
+                let first = UInt64.random(in: 0..<12, using: &random)
+                let end = first + UInt64.random(in: 1...5, using: &random)
+                set.insert(first..<end, of: stream)
+                plain.insert(Offset(first)..<Offset(end))
+            }
+            return (set, plain)
+        }
+        for _ in 0..<2000 {
+            var (set, plain) = make()
+            let (other, otherPlain) = make()
+            #expect(set[stream] == plain && (set == other) == (plain == otherPlain))
+            let rest = set.subtracting(other)
+            #expect(rest[stream] == plain.subtracting(otherPlain) && rest.isEmpty == rest[stream].isEmpty)
+            set.formUnion(other)
+            plain.formUnion(otherPlain)
+            #expect(set[stream] == plain && set == set.mapNumbers { _, _ in plain })
+        }
+    }
+
     @Test func `a stamp counts only for its message and its broker`() {
         let expected = BrokerStamp(
             run: 0x83c5_06c1_52e4_ade2, birth: 60_086_640_324, number: 2, time: UnixTime(1_798_594_644_767),
