@@ -403,8 +403,8 @@ addFolder(
                 "APIDocuments", "Batches", "Catalogue", "ClusterLink", "HTTPAPI", "Decoders", "Devices",
                 "DiskSimulator",
                 "Duties", "Environment", "Gateway", "GatewayCore", "GatewayLog", "GatewaySetup", "GatewayStatus",
-                "KeyValue", "LogFormat", "MQTTLink", "Model", "Posix", "PrometheusMetrics", "RingLog", "Rules",
-                "SavedFiles", "Settings", "SharedFeeds", "Simulator", "Supervision", "SupervisionCore", "TLS",
+                "KeyValue", "LogFormat", "MQTTLink", "MQTTSession", "Model", "Posix", "PrometheusMetrics", "RingLog",
+                "Rules", "SavedFiles", "Settings", "SharedFeeds", "Simulator", "Supervision", "SupervisionCore", "TLS",
                 "TOMLConfiguration", "TestKit", "Uploads", "covey", logging,
             ]),
     ])

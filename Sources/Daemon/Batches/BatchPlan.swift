@@ -23,9 +23,7 @@ package struct BatchPlan: Sendable {
         package let device: DeviceID
         /// The route of the first message, whose element makes the device if it is new.
         package let route: BrokerRoute
-        package var messages: [RoutedMessage] = []
-        /// The index in the batch of each message.
-        package var places: [Int] = []
+        package var messages: [RoutedMessage]
     }
 
     /// A message of the batch that another gateway stores.
@@ -64,7 +62,7 @@ package struct BatchPlan: Sendable {
     /// The messages that found no device. They count unless they turn out to be repetitions.
     var unrouted: [(place: Int, rejection: Rejection)] = []
     /// The stamp of each message, on each route that this gateway processes.
-    var stamps: [[StampMark]]
+    private var stamps: [[StampMark]]
 
     private let messages: [InboundMessage]
     private var indexes: [DeviceID: Int] = [:]
@@ -94,8 +92,7 @@ package struct BatchPlan: Sendable {
         takenOverAt = now
         readings = Array(repeating: [], count: taken.count)
         stamps = Array(repeating: [], count: taken.count)
-        claims = taken.map(\.claim)
-        for index in claims.indices { claims[index].place = index }
+        claims = taken.enumerated().map { $1.claim.with(place: $0) }
     }
 
     /// `true` if several entries read one message, so that the series in use decide between them.
@@ -162,23 +159,33 @@ package struct BatchPlan: Sendable {
         shares.reserveCapacity(count)
     }
 
-    mutating func add(_ message: RoutedMessage, at place: Int, for device: DeviceID, on route: BrokerRoute) {
-        let index: Int = indexes[device] ?? shares.count
-        if index == shares.count {
-            indexes[device] = index
-            shares.append(Share(device: device, route: route))
-        }
-        shares[index].messages.append(message)
-        shares[index].places.append(place)
+    mutating func add(_ message: consuming RoutedMessage, for device: DeviceID, on route: BrokerRoute) {
+        if let index: Int = indexes[device] { return shares[index].messages.append(message) }
+        indexes[device] = shares.count
+        shares.append(Share(device: device, route: route, messages: [message]))
+    }
+
+    mutating func add(_ mark: StampMark, at place: Int) {
+        if stamps[place].isEmpty { stamps[place] = [mark] } else { stamps[place].append(mark) }
+    }
+
+    /// Ends the assignment. The plan keeps nothing of its messages that the commit does not need.
+    package mutating func takeShares() -> [Share] {
+        claims = []
+        indexes = [:]
+        return exchange(&shares, with: [])
     }
 
     package mutating func complete(_ share: Share, _ outcome: DeviceOutcome) {
-        for (index, place) in share.places.enumerated() { add(outcome.readings(ofInput: index), at: place) }
+        for index in share.messages.indices { add(outcome.readings(ofInput: index), at: share.messages[index].place) }
         let lost = StreamCounts(lostIn: outcome.counts)
         if lost.received > 0 { counts.append((share.device, lost)) }
     }
 
-    package mutating func add(_ new: ArraySlice<Reading>, at place: Int) { readings[place].append(contentsOf: new) }
+    package mutating func add(_ new: ArraySlice<Reading>, at place: Int) {
+        // A slice that is its whole array is not copied.
+        if readings[place].isEmpty { readings[place] = Array(new) } else { readings[place] += new }
+    }
 
     mutating func countDuplicate(_ device: DeviceID) {
         var duplicate = StreamCounts()

@@ -74,8 +74,9 @@ package struct BatchPlanner: Sendable {
     ) -> BatchPlan {
         var plan = BatchPlan(batch.messages, usesStamps: usesStamps)
         plan.claims.reserveCapacity(batch.messages.count)
-        for (place, inbound) in batch.messages.enumerated() where !surroundings.isAnnouncement(inbound.message.topic) {
-            route(inbound, at: place, time: times[place], isStored: stored.contains(place), surroundings, &plan)
+        let messages: Span<InboundMessage> = batch.messages.span
+        for place in messages.indices where !surroundings.isAnnouncement(messages[place].message.topic) {
+            route(messages[place], at: place, time: times[place], isStored: stored.contains(place), surroundings, &plan)
         }
         return plan
     }
@@ -87,7 +88,7 @@ package struct BatchPlanner: Sendable {
         let isStamped: Bool = plan.usesStamps && inbound.stamp != nil
         let routes: [BrokerRoute] = routes
         func claim(_ route: Int, for device: DeviceID?) -> Claim {
-            Claim(inbound: inbound, place: place, time: time, route: routes[route], device: device)
+            Claim(inbound, place: place, time: time, route: routes[route], device: device)
         }
         func claimStamp(on routes: [Int]) {
             if isStamped { plan.claims += routes.map { claim($0, for: nil) } }
@@ -121,28 +122,27 @@ package struct BatchPlanner: Sendable {
 
     /// Gives the last claim the decoder that knows the node's births, and adds the deaths that its message implies.
     private mutating func followSparkplug(of node: DeviceID, _ surroundings: Surroundings, _ plan: inout BatchPlan) {
-        var claim: Claim = plan.claims.removeLast()
+        let claim: Claim = plan.claims.removeLast()
         let (decoder, request) = sparkplug.receive(
             claim.inbound.message, now: surroundings.now, wall: surroundings.wall)
         if let request { plan.directives.append(.request(request)) }
         let deaths: [DeviceID] = deaths(after: node, on: claim.route, surroundings)
-        claim.decoder = decoder
-        if claim.inbound.stamp != nil { claim.deaths = deaths }
-        plan.claims.append(claim)
-        for device in deaths where claim.inbound.stamp == nil {
-            plan.claims.append(
-                Claim(
-                    inbound: claim.inbound, place: claim.place, time: claim.time, route: claim.route, device: device,
-                    decoder: SparkplugHost.offline))
+        let isStamped: Bool = claim.inbound.stamp != nil
+        plan.claims.append(claim.with(extras: Claim.Extras(decoder: decoder, deaths: isStamped ? deaths : [])))
+        for device in deaths where !isStamped {
+            plan.claims.append(claim.with(device: device, extras: Claim.Extras(decoder: SparkplugHost.offline)))
         }
     }
 
     /// Gives the claims of one message the entries that read it, unless all of those are equally specific. The claims
     /// stay as they are, because gateways with other entries must agree on the route that carries a device's message.
     private func addReaders(_ routing: TopicRouter.Routing, to claims: inout ArraySlice<Claim>) {
-        let readers = routes.readers(of: routing) { device in claims.first { $0.device == device }?.decoder }
+        let readers = routes.readers(of: routing) { device in claims.first { $0.device == device }?.extras?.decoder }
         for target in routing.targets where MessageOverlap.concerns(target.device, among: readers) {
-            if let index = claims.firstIndex(where: { $0.device == target.device }) { claims[index].readers = readers }
+            guard let index = claims.firstIndex(where: { $0.device == target.device }) else { continue }
+            var extras: Claim.Extras = claims[index].extras ?? Claim.Extras()
+            extras.readers = readers
+            claims[index] = claims[index].with(extras: extras)
         }
     }
 
@@ -181,7 +181,7 @@ package struct BatchPlanner: Sendable {
     }
 
     private mutating func assign(_ claim: Claim, series: SeriesInUse?, _ plan: inout BatchPlan) {
-        if let mark: StampMark = claim.mark { plan.stamps[claim.place].append(mark) }
+        if let mark: StampMark = claim.mark { plan.add(mark, at: claim.place) }
         guard let device: DeviceID = claim.device else { return }
         let inbound: InboundMessage = claim.inbound
         let route: BrokerRoute = claim.route
@@ -199,7 +199,8 @@ package struct BatchPlanner: Sendable {
             message.bornAt = senders.takeBirth(of: device)
             message.takenOverAt = plan.takenOverAt
             message.retainedSince = claim.time.retainedSince
-            plan.add(message, at: claim.place, for: device, on: route)
+            message.place = claim.place
+            plan.add(message, for: device, on: route)
         }
         if let series, !claim.readers.isEmpty {
             let slot: Int? = crashGuard?.begin(inbound.message)
@@ -208,7 +209,7 @@ package struct BatchPlanner: Sendable {
             for part in overlap.parts { add(for: device, part.decoded, part: part) }
             plan.twins += overlap.twins
         } else {
-            add(for: device, claim.decoder ?? route.decoder)
+            add(for: device, claim.extras?.decoder ?? route.decoder)
         }
         for device in claim.deaths { add(for: device, SparkplugHost.offline) }
     }

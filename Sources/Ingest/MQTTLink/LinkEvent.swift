@@ -27,22 +27,45 @@ package struct InboundMessage: Sendable {
     package let arrival: MonotonicInstant
     /// The broker has, or may have, sent it on an earlier connection, even if it was not delivered from there.
     package var wasInFlight = false
-    /// `nil` unless the broker's plugin has stamped it, and for a retained message.
-    package var stamp: ReceivedStamp?
-    /// The stamp that a retained message got when it was published. It only dates the value.
-    package var retainedStamp: ReceivedStamp?
-    var claimedStamp: ClaimedStamp?
-}
+    private var stamping: Stamping = .none
 
-extension InboundMessage {
+    private enum Stamping: Sendable {
+        case none
+        case claimed(ClaimedStamp)
+        case verified(ReceivedStamp)
+    }
+
+    /// `nil` unless the broker's plugin has stamped it, and for a retained message.
+    package var stamp: ReceivedStamp? { message.isRetained ? nil : verifiedStamp }
+
+    /// The stamp that a retained message got when it was published. It only dates the value.
+    package var retainedStamp: ReceivedStamp? { message.isRetained ? verifiedStamp : nil }
+
+    /// Setting it replaces the ``claimedStamp``.
+    package var verifiedStamp: ReceivedStamp? {
+        get { if case .verified(let stamp) = stamping { stamp } else { nil } }
+        set { stamping = newValue.map(Stamping.verified) ?? .none }
+    }
+
+    var claimedStamp: ClaimedStamp? {
+        get { if case .claimed(let stamp) = stamping { stamp } else { nil } }
+        set { stamping = newValue.map(Stamping.claimed) ?? .none }
+    }
+
     package init(
         _ message: Message, id: UInt16, qos: UInt8, kind: MessageClassifier.Kind, oversize: Int = 0,
         arrival: MonotonicInstant
     ) {
-        self.init(
-            message: message, messageID: id, qos: qos, isRedelivery: kind.isRedelivery,
-            isFurtherCopy: kind.isFurtherCopy, isQueued: kind.isQueued, hasRestartedID: kind.hasRestartedID,
-            oversize: oversize, arrival: arrival, wasInFlight: kind.wasInFlight)
+        self.message = message
+        self.qos = qos
+        self.oversize = oversize
+        self.arrival = arrival
+        messageID = id
+        isRedelivery = kind.isRedelivery
+        isFurtherCopy = kind.isFurtherCopy
+        isQueued = kind.isQueued
+        hasRestartedID = kind.hasRestartedID
+        wasInFlight = kind.wasInFlight
     }
 }
 

@@ -17,6 +17,7 @@ import Testing
 @testable import Gateway
 @testable import GatewayStatus
 @testable import MQTTLink
+@testable import MQTTSession
 @testable import SharedFeeds
 @testable import TOMLConfiguration
 
@@ -114,11 +115,13 @@ struct PartsTests {
                 reader: await loneReader(of: gateway), twins: gateway.brokers.links.twins,
                 discovered: { _ in })
             let message = Message(topic: "plant/boiler", payload: Array("194".utf8))
+            let kind = MessageClassifier.Kind(
+                isResent: false, wasInFlight: false, isRedelivery: false, isFurtherCopy: false, isQueued: false,
+                hasRestartedID: false)
             let inbound = InboundMessage(
-                message: message, messageID: 7, qos: 1, isRedelivery: false, isFurtherCopy: false,
-                isQueued: false, hasRestartedID: false, oversize: 0, arrival: gateway.context.clock.now)
+                message, id: 7, qos: 1, kind: kind, arrival: gateway.context.clock.now)
             let time = MessageTime(timestamp: gateway.context.clock.timestamp, isQueued: false)
-            let shared = Claim(inbound: inbound, place: 0, time: time, route: old[0], device: DeviceID("boiler"))
+            let shared = Claim(inbound, place: 0, time: time, route: old[0], device: DeviceID("boiler"))
                 .shared(isCompared: true, usesStamps: false)
             await feed.setRoutes(new)
             await feed.takeOver(BatchID(rawValue: 1), [shared])

@@ -107,7 +107,7 @@ struct LocalFeed: LocalPort {
     private func store(_ message: RoutedMessage, of entry: DeviceDirectory.Entry, waitsForDisk: Bool) async
         -> Rejection?
     {
-        let outcome = await entry.device.process([message], now: clock.now) { [device = entry.device.id] in
+        let outcome = await entry.device.process([message], now: clock.now) { device in
             let configuration = context.configuration
             let isOfSite = configuration.device(configuredAs: pattern).map(configuration.isOfSite) == true
             return await context.core.read { StoredDevice(device, in: $0, includingCopies: isOfSite) }.noting {

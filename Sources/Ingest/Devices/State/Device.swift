@@ -42,7 +42,7 @@ package actor Device {
     /// - Parameter stored: Returns the readings for ``DeviceState/recall(_:for:)``. They are seldom needed.
     package func process(
         _ messages: [RoutedMessage], now: MonotonicInstant,
-        stored: @Sendable () async -> StoredDevice = { StoredDevice() }
+        stored: @Sendable (DeviceID) async -> StoredDevice = { _ in StoredDevice() }
     ) async -> DeviceOutcome {
         let newest: [Reading]? = state.needsStoredReadings(for: messages) ? await recall(for: messages, stored) : nil
         return reported(
@@ -52,18 +52,19 @@ package actor Device {
     }
 
     /// Gives the state what it must recall. Returns the readings with which the messages must be compared, if any.
-    private func recall(for messages: [RoutedMessage], _ stored: @Sendable () async -> StoredDevice) async -> [Reading]?
+    private func recall(for messages: [RoutedMessage], _ stored: @Sendable (DeviceID) async -> StoredDevice) async
+        -> [Reading]?
     {
         if state.needsRecall(for: messages) {
             await probeMemory?.load()
-            let device = await stored()
+            let device = await stored(id)
             state.recall(device, for: messages)
         }
         if state.needsClock(for: messages) {
-            let readings = await stored().readings
+            let readings = await stored(id).readings
             state.recallClock(readings)
         }
-        return state.needsNewestReadings(for: messages) ? await stored().readings : nil
+        return state.needsNewestReadings(for: messages) ? await stored(id).readings : nil
     }
 
     /// See ``DeviceState/process(samples:now:)``.

@@ -26,6 +26,8 @@ package struct RoutedMessage: Sendable {
     package var mayBeReplay: Bool = false
     /// The uptime at which the sender has said `online`, if it was no device yet.
     package var bornAt: Microseconds?
+    /// Its index in the batch of its link.
+    package var place: Int = 0
 
     package init(
         message: Message, decoder: any Decoder, timestamp: Timestamp, isQueued: Bool = false, delay: Duration? = nil,

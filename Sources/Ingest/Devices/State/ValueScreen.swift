@@ -22,8 +22,8 @@ struct ValueScreen: Sendable {
 
     private func needsPlaces(for messages: [RoutedMessage]) -> Bool {
         guard !hasRecalledPlaces else { return false }
-        return messages.contains { input in
-            let payload = input.message.payload
+        return messages.indices.contains { index in
+            let payload: [UInt8] = messages[index].message.payload
             return Batch.isPossible(in: payload)
                 || payload.indices.contains {
                     payload[$0] == UInt8(ascii: "E") && payload[$0...].starts(with: EndpointNames.key.utf8)

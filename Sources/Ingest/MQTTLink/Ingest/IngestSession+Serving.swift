@@ -276,7 +276,8 @@ extension IngestSession {
 
     /// Delivers the batch and begins a new one. Returns when the messages are durable.
     func store(reason: CloseReason) throws(LinkEnd) {
-        var closed = exchange(&batch, with: OpenBatch())
+        let expected: Int = batch.messages.count + batch.messages.count / 8
+        var closed = exchange(&batch, with: OpenBatch(expected: expected))
         let count = closed.messages.count
         link.update { $0.waiting = count }
         defer { link.update { $0.waiting = 0 } }

@@ -12,6 +12,9 @@ struct OpenBatch {
     private(set) var oversize: UInt64 = 0
     private(set) var hasStamps = false
 
+    /// - Parameter expected: The number of messages to make room for.
+    init(expected: Int = 0) { messages.reserveCapacity(expected) }
+
     mutating func append(_ inbound: InboundMessage, isResent: Bool = false) {
         messages.append(inbound)
         bytes += inbound.message.payload.count + inbound.message.topic.utf8.count

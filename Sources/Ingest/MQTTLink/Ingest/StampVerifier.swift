@@ -80,12 +80,9 @@ struct StampVerifier {
         var count = 0
         for case (let index, let stamp?) in stamps.enumerated() {
             let received = clock.date(stamp, arrival: messages[index].arrival)
-            guard !messages[index].message.isRetained else {
-                messages[index].retainedStamp = received
-                continue
-            }
+            messages[index].verifiedStamp = received
+            guard !messages[index].message.isRetained else { continue }
             if !messages[index].isQueued, received.age.map({ $0 > Self.liveAge }) ?? false { isDoubtful = true }
-            messages[index].stamp = received
             count += 1
         }
         plugin = (notice, clock)

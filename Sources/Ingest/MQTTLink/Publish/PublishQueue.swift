@@ -204,7 +204,9 @@ struct PublishQueue: Sendable {
     /// the newest of each topic is queued again.
     mutating func disconnected() -> [Ticket] {
         let sent = inFlight.values.sorted { $0.number < $1.number }.map(\.item)
-        let unconfirmed = (sent + exchange(&events, with: [])).filter { $0.ticket == nil && latest[HashedText($0.topic)] == nil }
+        let unconfirmed = (sent + exchange(&events, with: [])).filter {
+            $0.ticket == nil && latest[HashedText($0.topic)] == nil
+        }
         for item in unconfirmed { offer(topic: item.topic, payload: item.payload, expiry: item.expiry) }
         eventCounts = [:]
         inFlight = [:]

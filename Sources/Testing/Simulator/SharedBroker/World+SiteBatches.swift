@@ -57,7 +57,7 @@ extension World {
             var message = InboundMessage(
                 Message(topic: sent.topic, payload: Array("\(sent.content)".utf8)), id: delivery.packetID,
                 qos: delivery.qos, kind: inbound.kind, arrival: inbound.arrival)
-            message.stamp = sent.stamp.flatMap { link.brokerClock?.date($0, arrival: inbound.arrival) }
+            message.verifiedStamp = sent.stamp.flatMap { link.brokerClock?.date($0, arrival: inbound.arrival) }
             return message
         }
         return LinkBatch(messages: messages, reason: link.isWindowFull ? .inFlight : .window)
@@ -129,7 +129,7 @@ extension World {
         link.deadbands.add(plan.shares.map(\.device), now: now(gateway))
         for message in plan.peerMessages where !has(.privateDeadband) { link.deadbands.leaveToPeer(message) }
         let routed = plan.shares.flatMap { share in
-            zip(share.places, share.messages).map { (place: $0, message: $1, device: share.device) }
+            share.messages.map { (place: $0.place, message: $0, device: share.device) }
         }
         return routed.sorted { ($0.place, $0.device) < ($1.place, $1.device) }.map { place, message, device in
             let number: Int = numbers[place]

@@ -134,7 +134,7 @@ extension World {
             closed, times: MessageTime.all(of: closed, now: now(gateway), timestamp: moment, anchors: []),
             stored: stored, usesStamps: false, in: BatchPlanner.Surroundings(now: now(gateway), wall: moment.wall))
         planner.assign(&plan, series: nil)
-        for place in plan.shares.flatMap(\.places) {
+        for place in plan.shares.flatMap(\.messages).map(\.place) {
             plan.add(readings(of: batch[place].delivery.message, at: gateway)[...], at: place)
         }
         let session: String? = has(.forgottenMarks) ? nil : gateway.withCore { $0.session(of: name) }

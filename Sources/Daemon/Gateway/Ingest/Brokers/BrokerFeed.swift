@@ -152,7 +152,7 @@ actor BrokerFeed {
     }
 
     private func times(of batch: LinkBatch) async -> [MessageTime] {
-        let needsAnchors = batch.messages.contains { ($0.stamp ?? $0.retainedStamp).map { $0.age == nil } ?? false }
+        let needsAnchors = batch.messages.contains { $0.verifiedStamp.map { $0.age == nil } ?? false }
         let anchors = needsAnchors ? await gateway.read { $0.ring.clock.anchors } : []
         return MessageTime.all(of: batch, now: clock.now, timestamp: clock.timestamp, anchors: anchors)
     }
@@ -250,10 +250,14 @@ actor BrokerFeed {
         for message in plan.peerMessages {
             await directory[message.device]?.device.leaveToPeer(topic: message.topic, at: message.uptime)
         }
-        for (share, device) in zip(plan.shares, devices) {
-            let outcome = await device.process(share.messages, now: clock.now) { [gateway, twins] in
-                await gateway.read { StoredDevice(device.id, in: $0, includingCopies: true) }.noting(twins.users)
-            }
+        let stored: @Sendable (DeviceID) async -> StoredDevice = { [gateway, twins] id in
+            await gateway.read { StoredDevice(id, in: $0, includingCopies: true) }.noting(twins.users)
+        }
+        // Each share is freed while its messages are still in the processor's cache.
+        var shares: [BatchPlan.Share] = plan.takeShares().reversed()
+        for device in devices {
+            let share: BatchPlan.Share = shares.removeLast()
+            let outcome = await device.process(share.messages, now: clock.now, stored: stored)
             plan.complete(share, outcome)
             log.device(share.device, outcome)
         }
