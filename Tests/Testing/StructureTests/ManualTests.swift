@@ -42,7 +42,8 @@ struct ManualTests {
             "Tests/Board/README.md",
         ]
         for page in pages + others {
-            for (path, anchor, line) in try links(of: page) {
+            // GitHub has the releases two levels above a file of the repository.
+            for (path, anchor, line) in try links(of: page) where path != "releases" || page != "README.md" {
                 if !Checkout.exists(path) {
                     Issue.record("\(page):\(line.number): \(path) does not exist")
                 } else if let anchor, try !anchors(of: path).contains(anchor) {
