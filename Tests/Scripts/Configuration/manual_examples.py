@@ -14,7 +14,7 @@ import textwrap
 import tomllib
 
 from devices import covey
-from gateways import Broker, checkout, folder, start_gateway, until
+from gateways import Broker, checkout, folder, free_port, start_gateway, until
 
 BOARD, SITE = folder / "covey.toml", folder / "site.toml"
 MANUAL = checkout / "Documentation"
@@ -93,7 +93,8 @@ def check_page(page, files):
 
 def check_frost_alarm():
     BOARD.write_text(single_board[BOARD])
-    add(next(block for _, _, block in blocks(MANUAL / "Guides/Alarms.md") if '"frost"' in block), BOARD)
+    frost = next(block for _, _, block in blocks(MANUAL / "Guides/Alarms.md") if '"frost"' in block)
+    add(frost.replace("https://ntfy.sh", f"http://127.0.0.1:{free_port()}"), BOARD)
     command = shlex.split(re.search(r"mosquitto_pub .*", (MANUAL / "Start/FirstGateway.md").read_text())[0])
     topic, message = (command[command.index(flag) + 1] for flag in ("-t", "-m"))
     start_gateway(BOARD)
