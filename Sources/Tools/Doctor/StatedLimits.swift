@@ -33,12 +33,13 @@ struct StatedLimits {
                 "Prometheus refuses late readings after an outage, unless storage.tsdb.out_of_order_time_window covers it"
             ]
         case "postgres", "influx":
-            guard configuration.cluster != nil, configuration.devices.contains(where: { $0.mqtt != nil }) else {
-                return []
-            }
+            // In a named site, the copies of a stamped message are one row.
+            guard configuration.cluster != nil, configuration.site?.name == nil,
+                configuration.devices.contains(where: { $0.mqtt != nil })
+            else { return [] }
             return [
                 "a message may be stored twice if a gateway returns while its peers are down; "
-                    + "Guides/Uploads.md has a query that hides such rows"
+                    + "Reference/Uploads.md has a query that hides such rows"
             ]
         default: return []
         }
