@@ -13,6 +13,8 @@ extension HTTPResponse {
 
     /// Masks the secrets of the request. Some servers quote them in errors, which reach the log and the status.
     mutating func mask(secretsOf request: HTTPRequest) {
+        // Most answers to an upload have no room for one.
+        guard max(body.count, reasonPhrase.utf8.count) >= shortestSecret || headers["Location"] != nil else { return }
         let forms = request.secrets.filter { $0.utf8.count >= shortestSecret }.flatMap {
             [$0, $0.replacing("/", with: "\\/"), $0.percentEncoded()]
         }
