@@ -57,6 +57,15 @@ extension GossipState {
         newsCount = 0
     }
 
+    /// Stops spreading the writes of this process once all members have them. Each further round would only wake it.
+    mutating func endAcknowledgedRounds() {
+        guard newsCount > 0, store.writers[ownIndex].roundsLeft > 0,
+            alive.allSatisfy({ acknowledged(by: $0) >= version })
+        else { return }
+        store.updateWriter(ownIndex) { $0.roundsLeft = 0 }
+        newsCount -= 1
+    }
+
     /// Sends one datagram with the news to a few random members.
     mutating func spreadRound(
         _ now: MonotonicInstant, _ random: inout some RandomNumberGenerator, _ directives: inout [GossipDirective]

@@ -18,6 +18,7 @@ extension GossipState {
         case .push(let targets): for target in targets { push(to: target, now, &directives) }
         }
         if let wakeAt, wakeAt <= now { self.wakeAt = nil }
+        endAcknowledgedRounds()
         if newsCount > 0, nextSpread <= now { spreadRound(now, &random, &directives) }
         store.collect(now: now)
         if let nextStranger, nextStranger <= now { removeUnknownWriters(now, &directives) }
