@@ -251,7 +251,7 @@ addFolder(
     "Automation",
     [
         module("Commands", ["Model", "SharedState"], small),
-        module("Rules", ["Catalogue", "Duties", "Model"], inlinable + small),
+        module("Rules", ["Catalogue", "Duties", "Environment", "Model"], inlinable + small),
         module("Outputs", ["Devices", "Environment", "Model"], small),
         module(
             "OutputService", ["Devices", "Environment", "GPIOLines", "Model", "Outputs", "Posix", "Threads"], small),

@@ -375,7 +375,8 @@ package struct DutyMachine: Sendable {
         takesPart =
             isInSite || !own.isEmpty || address != AddressState() || peers.contains { !$0.report.offers.isEmpty }
         guard takesPart || tookPart, nextReport <= now else { return }
-        nextReport = now + Self.reportInterval
+        // At a multiple, it shares its wake-up with the other periodic work.
+        nextReport = .nanoseconds(MonotonicInstant(uptime: now).nextMultiple(of: Self.reportInterval).nanoseconds)
         sequence += 1
         let offers = Dictionary(own.map { ($0.duty.id, $0.offer) }) { first, _ in first }
         let bytes = DutyReport(run: run, sequence: sequence, address: address, offers: offers, handicap: handicap)

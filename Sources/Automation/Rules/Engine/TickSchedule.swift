@@ -1,3 +1,6 @@
+import Environment
+import Model
+
 /// Decides when the rules need their next tick: after an event, at a deadline, and often enough to notice a suspension.
 struct TickSchedule: Sendable {
     private static let shortestPause = Duration.milliseconds(250)
@@ -7,7 +10,9 @@ struct TickSchedule: Sendable {
 
     mutating func ticked(at now: Duration, deadline: Duration?) {
         last = now
-        let latest = now + RuleTiming.longestTickPause
+        // At a multiple, it shares its wake-up with the other periodic work.
+        let multiple: MonotonicInstant = MonotonicInstant(uptime: now).nextMultiple(of: RuleTiming.longestTickPause)
+        let latest: Duration = .nanoseconds(multiple.nanoseconds)
         next = max(now + Self.shortestPause, min(deadline ?? latest, latest))
     }
 

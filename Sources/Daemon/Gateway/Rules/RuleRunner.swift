@@ -62,7 +62,7 @@ actor RuleRunner {
     private var gaps: BrokerGaps = BrokerGaps()
     private var lastLookForSigns: Duration = .zero
     private let isInCrashLoop: Bool
-    private var lastPoll = Duration.zero
+    private var nextPoll: MonotonicInstant = MonotonicInstant(nanoseconds: 0)
     private var published: (revision: UInt64?, json: [UInt8], connections: Set<Publishers.Connection>) = (nil, [], [])
 
     private var context: GatewayContext { site.surroundings.context }
@@ -257,8 +257,8 @@ actor RuleRunner {
     private func pollInputs() async {
         let needsRing: Bool = engine.needsRing(at: context.clock.timestamp)
         guard needsRing || !relays.isEmpty || !commandDuties.isEmpty else { return }
-        if context.clock.uptime - lastPoll >= Self.pollInterval {
-            lastPoll = context.clock.uptime
+        if nextPoll <= context.clock.now {
+            nextPoll = context.clock.now.nextMultiple(of: Self.pollInterval)
             let obstacles = commandHub.notReadyReasons
             if !relays.isEmpty { stepWithoutTimer(.readiness(obstacles)) }
             for (device, duty) in commandDuties where !relays.contains(where: { $0.device == device }) {
@@ -266,7 +266,7 @@ actor RuleRunner {
             }
             if needsRing { stepWithoutTimer(.ring(await ring.snapshot { [rules] in rules.isCommon($0) })) }
         }
-        ticks.wake(by: MonotonicInstant(uptime: lastPoll + Self.pollInterval))
+        ticks.wake(by: nextPoll)
     }
 
     private func delegateCommands() {
