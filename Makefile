@@ -301,7 +301,7 @@ board: board-kernel lab-python $(if $(PACKAGE),,deb)
 	        left-alone unattended broker-repair later-years crashes-and-backup && \
 	    if [ -n "$(EARLIER)" ]; then \
 	        $(BOARDS) COVEY_BOARD_SUITE=bookworm COVEY_BOARD_LATER="$$package" Tests/Board/run.sh "$(EARLIER)" $(BUILD)/board-logs upgrade && \
-	        $(BOARDS) COVEY_BOARD_LATER="$$package" Tests/Board/run.sh "$(EARLIER)" $(BUILD)/board-logs site-upgrade; fi
+	        $(BOARDS) COVEY_BOARD_LATER="$$package" Tests/Board/run.sh "$(EARLIER)" $(BUILD)/board-logs site-upgrade heater-upgrade; fi
 
 # The package for arm64 on two emulated boards.
 test-pi:

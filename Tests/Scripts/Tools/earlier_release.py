@@ -26,7 +26,8 @@ def check_upgrade(kind: str) -> None:
     board.program = program
     board.start()
     board.send_live_values()
-    board_checks.expect_behaviour(board, template)
+    # 0.4.0 kept the ids of commands to network devices in a bucket. The changelog says that their retries can run again.
+    board_checks.expect_behaviour(board, template, excused={"bell"})
     board_checks.expect_no_storage_condition(board)
     board_checks.expect_only_listed_files()
 
