@@ -3,6 +3,9 @@ import Model
 import Synchronization
 
 /// The devices that have recently given way, for the sinks that delete their retained topics. For any thread.
+///
+/// The list is not saved. If the gateway stops before it has sent the deletions, the retained topics and the entities
+/// in Home Assistant stay.
 final class EvictedDevices: Sendable {
     /// Sinks look every few seconds while they are connected.
     private static let limit: Int = 2 * Limits.devices

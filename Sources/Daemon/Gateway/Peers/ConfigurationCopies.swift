@@ -12,7 +12,7 @@ import SavedFiles
 /// Keeps the configurations of the cluster's gateways in the key-value store, and publishes those that
 /// ``ConfigurationBook`` selects.
 actor ConfigurationCopies {
-    /// Time between two looks at the cluster.
+    /// Time between two looks at the cluster. A changed `covey.toml` thus reaches the peers within about this time.
     private static let interval = Duration.seconds(10)
     private static let space = KeySpace("configurations")
 
