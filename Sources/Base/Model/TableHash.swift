@@ -1,7 +1,7 @@
 extension UInt64 {
     /// Returns the result of `_rawHashValue(seed:)` for a key that this word stands for.
     ///
-    /// `Set` and `Dictionary` call that method, whose default runs SipHash for each lookup. A message passes some twenty
+    /// `Set` and `Dictionary` call that method, whose default runs SipHash for each lookup. A message passes many
     /// tables, so their keys mix one word instead. It must be a seeded hash, or a number that no sender can choose.
     package func tableHash(seed: Int) -> Int {
         let product = (self ^ UInt64(truncatingIfNeeded: seed)).multipliedFullWidth(by: 0x9E37_79B9_7F4A_7C15)

@@ -15,8 +15,9 @@ import Testing
         cluster.kill(0)
         cluster.reachesSink = [1, 2]
         var seen: [Int: [UInt64]] = [:]
-        for _ in 0..<4000 {
-            cluster.run(seconds: 0.015)
+        // The steps are shorter than an upload, so that one comes before the first answer.
+        for _ in 0..<15_000 {
+            cluster.run(seconds: 0.004)
             for index in 1..<3 {
                 for entry in assignments(cluster, index).relayed {
                     #expect(entry.gateway == LogOwners.Owner(node: ClusterBench.node(0), name: "gateway 0"))
