@@ -7,7 +7,7 @@ import Testing
 @Suite struct AllocationTests {
     /// The allocations for each message, with Swift 6.3 and the flags of `make test-system`. Lower a figure when the
     /// test asks for that. Raise it only for work that cannot be done once for each series.
-    private static let recorded: [MessagePath.Stage: Double] = [.route: 0, .decode: 14, .store: 5.5, .upload: 3.9]
+    private static let recorded: [MessagePath.Stage: Double] = [.route: 0, .decode: 14, .store: 2.5, .upload: 3.9]
 
     /// Another compiler optimizes differently.
     private static func tolerance(of recorded: Double) -> Double {
