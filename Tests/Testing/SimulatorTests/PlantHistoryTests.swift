@@ -19,6 +19,29 @@ import Testing
         #expect(PlantHistory.run(.revivedRun, seed: 88285).faults == [])
     }
 
+    @Test func `a board that was deaf does not accuse its peer when it hears again`() {
+        var scenario = PlantScenario("late-accusation", boards: 2)
+        scenario.example = .greenhouse
+        scenario.wait(82)
+        scenario.add(.begin(.board(1, .filtered)))
+        scenario.wait(383)
+        scenario.add(.end(.board(1, .filtered)))
+        scenario.wait(30)
+        #expect(PlantHistory.run(scenario, seed: 13_500_070).faults == [])
+    }
+
+    @Test func `a relay that returns switched off is not taken for stuck`() {
+        var scenario = PlantScenario("returning-heater", boards: 4)
+        scenario.wait(302)
+        scenario.add(.begin(.deviceOff(.heater)))
+        scenario.wait(326)
+        scenario.add(.end(.deviceOff(.heater)))
+        scenario.wait(1)
+        scenario.add(.order(.override(.heater, isOn: false, seconds: 120), board: 0))
+        scenario.wait(89)
+        #expect(PlantHistory.run(scenario, seed: 13_500_245).faults == [])
+    }
+
     @Test func `a board that was deaf does not extend the run that its peer has continued`() {
         var scenario = PlantScenario("extended-run", boards: 2)
         scenario.wait(122)

@@ -133,6 +133,12 @@ struct RelayDrive: Sendable {
             // A relay that is back need not wait for the timeout of an attempt that it never got.
             let mayHaveCrossedAttempt: Bool = pursuit?.attempts == 1 && pursuit?.lastAnswer == nil
             if known.report == .unknown, !mayHaveCrossedAttempt { pursuit?.retry(at: now) }
+            // Its absence says nothing about whether it obeys, so it gets the time for one attempt.
+            if let awaited: Duration = known.answers.awaitedSince, now - awaited > RuleTiming.relayPatience,
+                let since: Duration = pursuit?.since
+            {
+                pursuit?.since = max(since, now - max(RuleTiming.relayPatience - known.relay.timeout, .zero))
+            }
             if case .refused = pursuit?.lastAnswer { known.noteBackInReach(now: now) }
             takeover.receiveReport()
             if let wanted: Pursuit = pursuit, wanted.attempts > 0, wanted.isOn != isOn {
