@@ -97,9 +97,10 @@ extension RuleEngine {
     package func nextDelivery(for notifier: DutyID, at timestamp: Timestamp) -> Delivery? {
         guard !exchange.isWaiting, !facts.index.pending.isEmpty else { return nil }
         let time = siteTime(timestamp)
-        let isInTouch: Bool = isolationDetector.isolation(at: timestamp.sinceBoot).isInTouch
+        let isolation: Isolation = isolationDetector.isolation(at: timestamp.sinceBoot)
         // A further attempt would succeed just when the cable is back, and the message is no longer true.
-        let holdsFaults = !isInTouch && LastNotifications.hasFailedCutOffReport(notifier, facts.index)
+        let holdsFaults: Bool =
+            !isolation.isInTouch && LastNotifications.hasFailedToReport(isolation, to: notifier, facts.index)
         let queue = NotificationQueue(
             notifier, rules: rules, index: facts.index, siteTime: time, recovering: faults.recoveries[notifier] ?? [:],
             holdsFaults: holdsFaults
@@ -107,7 +108,7 @@ extension RuleEngine {
             facts.age(of: $0, run: run, siteTime: time, now: timestamp.sinceBoot)
         }
         var delivery: Delivery? = queue.next
-        delivery?.needsQuickRetry = isInTouch && queue.hasRecentAlarm
+        delivery?.needsQuickRetry = isolation.isInTouch && queue.hasRecentAlarm
         return delivery
     }
 

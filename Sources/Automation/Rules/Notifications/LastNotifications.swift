@@ -23,13 +23,13 @@ struct LastNotifications: Sendable {
     /// The message that this gateway is delivering, by notifier.
     private var attempts: [DutyID: Attempt] = [:]
 
-    /// Returns `true` if this gateway has tried to report that it is cut off, without success so far. The notifier
-    /// then gets no faults until the board is in touch again.
-    static func hasFailedCutOffReport(_ notifier: DutyID, _ index: FactIndex) -> Bool {
+    /// Returns `true` if this gateway has tried to report what may be its own outage, without success so far. The
+    /// notifier then gets no faults until the board is in touch again.
+    static func hasFailedToReport(_ isolation: Isolation, to notifier: DutyID, _ index: FactIndex) -> Bool {
         index.pending.contains { _, waiting in
-            guard waiting.notifier == notifier, waiting.saysActive, waiting.faults.contains(where: \.isCutOff) else {
-                return false
-            }
+            let mayBeOwnOutage: Bool =
+                waiting.faults.contains(where: \.isCutOff) || waiting.notes.isProvisional && isolation.mayBeIsolated
+            guard waiting.notifier == notifier, waiting.saysActive, mayBeOwnOutage else { return false }
             return index.sent.contains { $0.content.isSameDelivery(as: waiting) }
         }
     }

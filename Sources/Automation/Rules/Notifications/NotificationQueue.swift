@@ -40,7 +40,7 @@ package struct Delivery: Sendable {
 /// | for people, the end of an alarm that flaps, and all that follows it | it has not changed for 5 min, or for an hour. People take it for active meanwhile. A new beginning of a critical or acknowledged alarm does not wait |
 /// | for people, a silence or its end | other sensors that have vanished with it have followed |
 /// | for people, faults whose cause has just ended | their end can be told in the same sentence |
-/// | faults, after a failed attempt to report that this board is cut off | something has answered, or for an hour |
+/// | faults, after a failed attempt to report what may be this board's own outage | something has answered, or for an hour |
 /// | the copies of a fallback | its primary has had its time |
 /// | all, when the budget is used up | its oldest message has left the period. Critical alarms have a reserve, but not their reminders |
 struct NotificationQueue {
