@@ -69,13 +69,13 @@ TOML"
 typed north 'covey init --site site.toml'
 invite north south
 set_sensor sensor "$(on south 'covey site password sensor')"
-all_are_well north south
 
 set_temperature 1
 "$COVEY_LAB_PYTHON" "$here/tasmota.py" >"$folder/devices" &
 start_sensor 0.2
 eventually 10 is_told 1 'ALARM frost'
 eventually 10 has_switched ON
+for board in "${boards[@]}"; do eventually 30 is_ready "$board"; done
 report_losses north "the start"
 
 for board in "${boards[@]}"; do
