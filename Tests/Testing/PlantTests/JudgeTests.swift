@@ -64,6 +64,8 @@ import Testing
         }
         judge.apply(.begin(.overloaded(.compressor)))
         #expect(countMissedTrips(messages: ["FAULT: relay compressor has tripped"]) == 0)
+        let renamed = "fault ended: relay new-compressor has tripped. Still wrong: relay compressor has tripped"
+        #expect(countMissedTrips(messages: [renamed]) == 0)
         #expect(countMissedTrips(messages: []) == 1)
     }
 

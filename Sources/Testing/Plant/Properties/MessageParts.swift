@@ -6,11 +6,15 @@ struct MessageParts: Sendable {
     let news: Substring
     /// The part that tells of repairs.
     let ends: Substring
+    /// The part after the repairs, which tells of faults that last.
+    let lasting: Substring
 
     init(_ text: String) {
         let parts: [Substring] = text.split(separator: "fault ended: ", maxSplits: 1, omittingEmptySubsequences: false)
         news = parts[0]
-        ends = parts.dropFirst().first?.split(separator: "Still wrong: ").first ?? ""
+        let rest: [Substring] = parts.dropFirst().first?.split(separator: "Still wrong: ", maxSplits: 1) ?? []
+        ends = rest.first ?? ""
+        lasting = rest.dropFirst().first ?? ""
     }
 
     /// `true` if the news has more faults than it names.

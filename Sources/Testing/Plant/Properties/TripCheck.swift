@@ -39,7 +39,7 @@ struct TripCheck: Sendable {
 
     /// The fault lasts until the phone gets its end, and the next trip after that needs a message of its own.
     mutating func notified(_ message: MessageParts) {
-        if message.ends.contains("\(name) has tripped") { isNotified = false }
+        if message.ends.contains("\(name) has tripped") { isNotified = message.lasting.contains("\(name) has tripped") }
         if message.news.contains("\(name) has tripped") || message.countsFaults { isNotified = true }
     }
 
