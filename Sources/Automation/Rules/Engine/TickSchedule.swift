@@ -11,7 +11,7 @@ struct TickSchedule: Sendable {
     mutating func ticked(at now: Duration, deadline: Duration?) {
         last = now
         // At a multiple, it shares its wake-up with the other periodic work.
-        let multiple: MonotonicInstant = MonotonicInstant(uptime: now).nextMultiple(of: RuleTiming.longestTickPause)
+        let multiple = MonotonicInstant(uptime: now).nextMultiple(of: RuleTiming.longestTickPause)
         let latest: Duration = .nanoseconds(multiple.nanoseconds)
         next = max(now + Self.shortestPause, min(deadline ?? latest, latest))
     }
