@@ -74,7 +74,7 @@ package struct BatchPlanner: Sendable {
     ) -> BatchPlan {
         var plan = BatchPlan(batch.messages, usesStamps: usesStamps)
         plan.claims.reserveCapacity(batch.messages.count)
-        let messages: Span<InboundMessage> = batch.messages.span
+        let messages: [InboundMessage] = batch.messages
         for place in messages.indices where !surroundings.isAnnouncement(messages[place].message.topic) {
             route(messages[place], at: place, time: times[place], isStored: stored.contains(place), surroundings, &plan)
         }
