@@ -169,7 +169,7 @@ package struct BatchPlan: Sendable {
         if stamps[place].isEmpty { stamps[place] = [mark] } else { stamps[place].append(mark) }
     }
 
-    /// Ends the assignment. The plan keeps nothing of its messages that the commit does not need.
+    /// Removes and returns the ``shares``, and frees the claims, which the commit does not need.
     package mutating func takeShares() -> [Share] {
         claims = []
         indexes = [:]

@@ -13,7 +13,7 @@ package import SharedFeeds
 package final class Claim: Sendable {
     /// What few claims have.
     struct Extras: Sendable {
-        /// For formats in which earlier messages say how to read this one.
+        /// Replaces the route's decoder, for formats in which earlier messages say how to read this one.
         var decoder: (any Devices.Decoder)?
         /// The devices that have died with the Sparkplug node of a stamped message. They share its stamp.
         var deaths: [DeviceID] = []

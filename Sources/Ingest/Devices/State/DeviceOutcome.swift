@@ -26,7 +26,7 @@ package struct RoutedMessage: Sendable {
     package var mayBeReplay: Bool = false
     /// The uptime at which the sender has said `online`, if it was no device yet.
     package var bornAt: Microseconds?
-    /// Its index in the batch of its link.
+    /// The index of this message in the batch of its link.
     package var place: Int = 0
 
     package init(
