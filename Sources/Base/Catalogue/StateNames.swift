@@ -34,7 +34,7 @@ package struct StateNames: Hashable, Sendable {
 
     /// The words that some series has without a declaration.
     package static let builtInWords: Set<String> =
-        Set(usual.values.flatMap(\.words) + sentPairs.joined() + generalWords.keys)
+        Set(generalWords.keys).union(usual.values.flatMap(\.words)).union(sentPairs.joined())
 
     package let ofFalse: String
     package let ofTrue: String
