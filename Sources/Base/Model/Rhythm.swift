@@ -1,7 +1,7 @@
 /// Estimates from the pauses of a series when its next value is due. It switches nothing.
 ///
 /// Many sensors send only changes or events, and may be silent for any time. Those can have equal intervals too, as
-/// while a tank fills, but they do not repeat a value in them, or only in a short burst.
+/// while a tank fills, but they do not repeat a value in them, and seldom keep them for an hour.
 package struct Rhythm: Sendable {
     /// Intervals in a row that are nearly equal to the first.
     private struct Streak {
@@ -19,9 +19,11 @@ package struct Rhythm: Sendable {
     private static let shortestInterval: UInt32 = 200
     /// A burst of messages counts as one, so a gap is at least so long.
     private static let shortestGap: UInt32 = 5000
-    /// A streak proves a timer with so many intervals, and this length.
+    /// The network may delay a message by this time, which is much for a fast sensor.
+    private static let jitter: UInt32 = 2000
+    /// A streak proves a timer with so many intervals, and this length. A noisy value may never repeat itself.
     private static let provingCount: UInt32 = 4
-    private static let provingTime: UInt64 = 300_000
+    private static let provingTime: (repeated: UInt64, changing: UInt64) = (300_000, 3_600_000)
     /// A sensor may lose two messages in a row.
     private static let toleratedIntervals: Int = 3
 
@@ -61,13 +63,12 @@ package struct Rhythm: Sendable {
         spanLength += min(interval, Self.memory)
         longest.present = max(longest.present, interval)
         guard !isPeriodic else { return }
-        if max(streak.interval, interval) - min(streak.interval, interval) > interval / 5 {
-            streak = Streak(interval: interval)
-        }
+        let deviation: UInt32 = max(streak.interval, interval) - min(streak.interval, interval)
+        let isBroken: Bool = deviation > max(interval / 5, Self.jitter)
+        if streak.count == 0 || isBroken { streak = Streak(interval: interval) }
         streak.count &+= 1
         if isRepeated { streak.hasRepeatedValue = true }
-        isPeriodic =
-            streak.hasRepeatedValue && streak.count >= Self.provingCount
-            && UInt64(streak.interval) * UInt64(streak.count) >= Self.provingTime
+        let provingTime: UInt64 = streak.hasRepeatedValue ? Self.provingTime.repeated : Self.provingTime.changing
+        isPeriodic = streak.count >= Self.provingCount && UInt64(streak.interval) * UInt64(streak.count) >= provingTime
     }
 }
