@@ -95,6 +95,31 @@ import Testing
         #expect(texts(&site, for: 100, ["air": 9]) == ["fault ended: sensor air/t was silent"])
     }
 
+    @Test(arguments: [false, true]) func `a noisy probe and a fast one with delays are periodic too`(isFast: Bool) {
+        var site = site(alarms: [Self.frost()])
+        if isFast {
+            send(after: (0..<400).map { 1 + $0 % 2 }, to: &site)
+        } else {
+            send(after: Array(repeating: 60, count: 62), to: &site) { 9 + Double($0) / 1000 }
+        }
+        #expect(texts(&site, for: 900, ["soil": 9]).map { $0.hasPrefix("FAULT: sensor air/t is silent") } == [true])
+    }
+
+    @Test func `a survivor that has never heard a failed sensor keeps its fault until the repair`() {
+        var site = site(alarms: [Self.frost()])
+        site.reload { $0.isOfSite = { _ in true } }
+        site.run(5, ["air": 9])
+        breakProbe(.offline, &site)
+        #expect(texts(&site, for: 100, ["soil": 9]).count == 1)
+        site.becomeSurvivor()
+        let death = [Condition(.peerMissing, "north", "gateway north is dead")]
+        site.run(200, conditions: death)
+        #expect(site.states() == ["active"] && site.conditions == ["alarm-unable"])
+        site.run(100, at: 9, conditions: death)
+        #expect(site.states() == ["cleared"])
+        #expect(site.conditions.isEmpty)
+    }
+
     enum Pause: CaseIterable {
         case afterChanges, afterEvents, afterBurst, asLongAsBefore, withinSilent, afterRenaming, withSleeps,
             withOnChange

@@ -23,7 +23,7 @@ struct FaultMachine: Sendable {
         let earlier: [DutyID: [Fault.ID: Duration]] = exchange(&recoveries, with: [:])
         guard !step.index.faults.isEmpty || !step.index.notifiedFaults.isEmpty else { return }
         FaultRecorder.removeRepaired(diagnosis, &step)
-        let current: [FactIndex.Item<Fault>] = Self.reviewRecordedFaults(&step)
+        let current: [FactIndex.Item<Fault>] = Self.reviewRecordedFaults(diagnosis, &step)
         step.remove(step.index.notifiedFaults.filter { step.isRemoved(notifier: $1.notifier, of: $0) }.map(\.entry))
         for notifier in step.rules.notifiers where step.decides(notifier.duty) {
             let ends = FaultEnds(notifier, current: current.map(\.content), diagnosis, history)
@@ -38,8 +38,9 @@ struct FaultMachine: Sendable {
     /// Returns the recorded faults that still count, and removes the others of dead gateways.
     ///
     /// What a dead gateway has seen of other equipment is out of date. But nobody knows whether its own card is well
-    /// again, and the messages that it has found missing stay lost.
-    private static func reviewRecordedFaults(_ step: inout Step) -> [FactIndex.Item<Fault>] {
+    /// again, and the messages that it has found missing stay lost. The survivors inherit the failures of sensors, as
+    /// one that has started later may never hear of them.
+    private static func reviewRecordedFaults(_ diagnosis: Diagnosis, _ step: inout Step) -> [FactIndex.Item<Fault>] {
         let members: [String] = step.duties.knownPeers
         var current: [FactIndex.Item<Fault>] = []
         for (entry, fault) in step.index.faults {
@@ -49,10 +50,23 @@ struct FaultMachine: Sendable {
             if step.isPresent(entry.author) || outlastsAuthor && isAuthorMember {
                 if !fault.isOfReturnedPeer(step) { current.append((entry, fault)) }
             } else if step.isDead(entry.author) {
-                step.remove([entry])
+                if inherits(fault, age: step.facts.watchedAge(of: entry.id, now: step.now), diagnosis, step) {
+                    step.replace(entry, with: .fault(fault))
+                    step.facts.commit()
+                } else {
+                    step.remove([entry])
+                }
             }
         }
         return current
+    }
+
+    private static func inherits(_ fault: Fault, age: Duration, _ diagnosis: Diagnosis, _ step: Step) -> Bool {
+        guard let failure: EquipmentFailure = fault.failure, failure.isOfSensor, failure.board == nil else {
+            return false
+        }
+        return diagnosis.isWatched(fault) && !diagnosis.isRepaired(failure, age: age)
+            && !step.ownFaults.contains { $0.content.isSame(as: fault) }
     }
 }
 
