@@ -727,7 +727,7 @@ components:
         log: { type: [string, 'null'] }
         offset: { type: [integer, 'null'] }
         device_t: { type: integer }
-        site: { type: string, description: 'In /v1/query: the name of the site, if the series carries it' }
+        site: { type: string, description: 'In /v1/query and /v1/latest: the name of the site, if the series carries it' }
         state: { enum: [current, overdue, old, silent, failed, offline], description: 'In /v1/latest and its events: whether the value holds' }
         confirmed_t: { type: integer, description: 'In /v1/latest and its events: when the value was last confirmed, if a rule reads it and that is later than t' }
         ended_t: { type: integer, description: 'In /v1/latest and its events: when the device has ended the value. The quality is stale then' }

@@ -204,8 +204,12 @@ const isOffline = ({ id, readings }) => readings.some(({ state, metric, value, t
   || value === false && (["online", "availability"].includes(metric) || id === "bridge" && metric === "state")
     && !readings.some(reading => isPeriodic(reading) && reading.state === "current" && reading.t > t));
 
-/** @param {Reading} reading */
+/**
+ * A series of the site depends on no gateway, although the site may have the name of its first board.
+ * @param {Reading} reading
+ */
 function isFromDeadGateway(reading) {
+  if (reading.site) return false;
   return model.status?.peers.some(peer => peer.name === reading.gateway && !["alive", "suspect"].includes(peer.state)) ?? false;
 }
 

@@ -49,6 +49,7 @@ extension NewestValue {
         let name = isOfSite ? site ?? owner.name : owner.name
         json.object { json in
             stored.writeMembers(to: &json, owner: LogOwners.Owner(node: owner.node, name: name), clock: clock)
+            if isOfSite, let site { json.member("site", site) }
             json.member("state", verdict.state.rawValue)
             if let time: UnixTime = verdict.confirmedAt { json.member("confirmed_t", time.rawValue) }
             if let endedAt { json.member("ended_t", endedAt.rawValue) }
