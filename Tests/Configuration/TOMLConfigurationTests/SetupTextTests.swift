@@ -71,6 +71,8 @@ import Testing
                         switch field.input {
                         case .number: String(Double(Int.random(in: -9999...9999, using: &random)) / 100)
                         case .secret: String(Self.randomText(&random).unicodeScalars.filter { $0.value >= 0x20 }) + "x"
+                        case .text where field.takesList(for: key):
+                            String(Self.randomText(&random).unicodeScalars.filter { $0 != "," && $0 != " " }) + "x"
                         default: Self.randomText(&random)
                         }
                 }
@@ -99,6 +101,17 @@ import Testing
         #expect(site.text == Self.file.replacing("below  = 2 ", with: "below  = 3.5 "))
         try site.remove(ElementName("alarm", "frost"))
         #expect(!site.text.contains("frost") && site.text.contains("# Ask before changing this."))
+    }
+
+    @Test(arguments: [", ", ",", "; "]) mutating func `a field takes a list, and shows it again`(separator: String)
+        throws
+    {
+        let times = ["06:00-06:02", "Sat,Sun 12:00-12:02", "Mon-Wed,Fri 18:00-18:02"]
+        let typed = ["device": "feeder", "schedule": times.joined(separator: separator) + separator]
+        try site.save("feeding", in: Self.form("schedule"), typed)
+        #expect(site.text.contains(TOMLText.array(times.map(TOMLText.quoted))))
+        let shown = site.editableEntries[ElementName("control", "feeding")]?.values["schedule"]
+        #expect(shown == times.joined(separator: ", "))
     }
 
     @Test mutating func `a key that the form lacks is refused, and so is an entry that has one`() throws {

@@ -83,7 +83,7 @@ extension TableReader {
     func schedule(_ help: String) -> Schedule? {
         let periods = optional(
             "schedule", .list(of: .period, limit: 64), unset: "always", inSite: true,
-            field: FormField(.text, "Times", suggestions: ["06:00-08:00", "Mon-Fri 22:00-02:00"]), help)
+            field: FormField(.text, "Times", suggestions: ["06:00-08:00, Mon-Fri 22:00-02:00"]), help)
         let zone = when(has("schedule"), "with `schedule`") {
             value(
                 "time_zone", .zone(local: findings.localZone), default: findings.localZone, shown: #"`"local"`"#,

@@ -102,16 +102,24 @@ package struct SetupForm: Sendable {
     }
 
     private func fits(_ table: TOMLTable) -> Bool {
-        let inputs = Dictionary(uniqueKeysWithValues: fields.map { ($0.key.name, $0.field.input) })
+        let declared = Dictionary(uniqueKeysWithValues: fields.map { ($0.key.name, $0) })
         guard fixed.allSatisfy({ table.string($0.key) == $0.value }), required.allSatisfy({ table[$0] != nil }),
             section != "device" || table["commands"] != nil
         else { return false }
         return table.entries.allSatisfy { entry in
-            guard let input: FormField.Input = inputs[entry.key] else {
+            guard let (key, field, _) = declared[entry.key] else {
                 return derived.contains(entry.key) || fixed.contains { $0.key == entry.key }
             }
-            return input == .number ? table.number(entry.key) != nil : table.string(entry.key) != nil
+            return field.input == .number ? table.number(entry.key) != nil : table.text(of: key, in: field) != nil
         }
+    }
+}
+
+extension FormField {
+    /// Returns `true` if people may type several values into it.
+    func takesList(for key: KeyDeclaration) -> Bool {
+        guard input == .text, case .anyOf(let shapes) = key.form.shape else { return false }
+        return shapes.contains { if case .array = $0 { true } else { false } }
     }
 }
 
@@ -121,6 +129,15 @@ extension TOMLTable {
     }
 
     func number(_ key: String) -> Double? { self[key]?.item.number }
+
+    /// Returns what a field shows of a string or a list; `nil` for any other value.
+    func text(of key: KeyDeclaration, in field: FormField) -> String? {
+        guard field.takesList(for: key), case .array(let items) = self[key.name]?.item.value else {
+            return string(key.name)
+        }
+        let texts: [String] = items.compactMap { if case .string(let text) = $0.value { text } else { nil } }
+        return texts.count == items.count ? texts.joined(separator: ", ") : nil
+    }
 }
 
 extension TOMLItem {

@@ -60,7 +60,7 @@ package struct SetupText: Sendable {
     private static func shownValues(of table: TOMLTable, in form: SetupForm) -> [String: String] {
         var values: [String: String] = [:]
         for (key, field, _) in form.fields where table[key.name] != nil {
-            let text: String = table.string(key.name) ?? table.number(key.name).map(Self.text) ?? ""
+            let text: String = table.text(of: key, in: field) ?? table.number(key.name).map(Self.text) ?? ""
             switch field.input {
             case .secret: values[key.name] = ""
             // A phone needs the topic to subscribe, but a query may have a login.
@@ -161,10 +161,27 @@ package struct SetupText: Sendable {
                 }
                 if number != old?.number(key) { changes.append((key, Self.text(of: number))) }
             case .secret: changes.append((key, TOMLText.quoted(try addSecret(text, of: entry, key: key))))
-            default: changes.append((key, TOMLText.quoted(text)))
+            default:
+                let items: [String] = field.takesList(for: declaration) ? Self.items(in: text) : [text]
+                let quoted: [String] = items.map(TOMLText.quoted)
+                changes.append((key, quoted.count == 1 ? quoted[0] : TOMLText.array(quoted)))
             }
         }
         return changes
+    }
+
+    /// Splits a list at its commas and semicolons, except after bare words, as in `Sat,Sun 22:00-02:00`.
+    private static func items(in text: String) -> [String] {
+        var items: [String] = []
+        for part in text.split(whereSeparator: ",;".contains) {
+            let item: String = part.split(separator: " ").joined(separator: " ")
+            if items.last?.allSatisfy({ $0.isLetter || ",-".contains($0) }) == true {
+                items[items.count - 1] += "," + item
+            } else if !item.isEmpty {
+                items.append(item)
+            }
+        }
+        return items
     }
 
     /// Returns the name of the new file. It is one that no entry has, so that no other secret is replaced.
