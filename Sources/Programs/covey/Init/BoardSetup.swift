@@ -27,6 +27,8 @@ struct BoardSetup {
 
     /// Time for mDNS. Services that are present answer within a second.
     private static let discoveryTime = Duration.seconds(2)
+    /// Retained messages arrive within this time.
+    private static let briefTime: Duration = .seconds(5)
 
     /// Finds faults of the options and of the existing configuration.
     init(path: String, settings: SetupOptions, force: Bool, opensBroker: Bool, dialog: Dialog) throws {
@@ -57,7 +59,15 @@ struct BoardSetup {
         _ = try load(plan)
     }
 
-    mutating func run(listening duration: Duration) async throws {
+    /// Returns `nil` unless the text is a time within the limits. A number without a unit means seconds.
+    static func listeningTime(_ text: String) -> Duration? {
+        (Int(text).map(Duration.seconds) ?? Duration(text: text)).flatMap {
+            (.seconds(1) ... .seconds(600)).contains($0) ? $0 : nil
+        }
+    }
+
+    /// - Parameter duration: `nil` listens briefly, and then offers more time if that has found nothing.
+    mutating func run(listening duration: Duration?) async throws {
         levels = try await readLevels(of: plan.lines)
         Progress.begin("looking for brokers and gateways", isDelayed: false)
         // D-Bus may block for longer.
@@ -65,9 +75,10 @@ struct BoardSetup {
             settings.broker.isEmpty
             ? await bounded(Self.discoveryTime * 2) { FoundService.all(within: Self.discoveryTime) } ?? [] : []
         var surveys = try BrokerSurvey.all(settings, services: services, existing: existing) { try load($0) }
-        Progress.begin("listening for \(duration.text)", isDelayed: false)
-        surveys = await BrokerSurvey.listen(at: surveys, for: duration)
-        Progress.end()
+        surveys = await BrokerSurvey.listen(at: surveys, for: duration ?? Self.briefTime)
+        while duration == nil, let time: Duration = try await askForMoreTime(after: surveys) {
+            surveys = await BrokerSurvey.listen(at: surveys, for: time)
+        }
 
         let chips = FoundChip.all()
         try report.found(chips)
@@ -102,6 +113,30 @@ struct BoardSetup {
         settings.broker.isEmpty && settings.username == nil && obstacle == nil && LocalBroker.state != .open
     }
 
+    /// Most sensors send only every few minutes. None can send to a broker that is still closed.
+    private func askForMoreTime(after surveys: [BrokerSurvey]) async throws -> Duration? {
+        let answered: [BrokerSurvey] = surveys.filter(\.hasAnswered)
+        let isClosed: Bool = opensBroker || canOpenBroker && answered.allSatisfy(\.isDefault)
+        guard dialog.isOpen, !answered.isEmpty, !isClosed, answered.allSatisfy({ proposal(for: $0).devices.isEmpty })
+        else { return nil }
+        var time: Duration?
+        try await dialog.ask("No new sensor has sent. Time to listen for one, such as 2min (Enter to go on):") {
+            time = Self.listeningTime($0)
+            if time == nil { throw Failure(.usage, "enter a time from 1s to 10min") }
+        }
+        return time
+    }
+
+    private func proposal(for survey: BrokerSurvey) -> DeviceProposal {
+        DeviceProposal(
+            survey.outcome.survey.messages, senders: survey.outcome.survey.senders,
+            gateway: plan.gateway ?? existing?.configuration.gateway.name, beside: configuredDevices(at: survey))
+    }
+
+    private func configuredDevices(at survey: BrokerSurvey) -> [DeviceConfiguration] {
+        existing?.merged.devices(at: survey.planned.name) ?? []
+    }
+
     private mutating func offerBroker() throws {
         guard !opensBroker, dialog.isOpen, canOpenBroker else { return }
         let isMissing = LocalBroker.state == .missing
@@ -122,10 +157,7 @@ struct BoardSetup {
         let opens = opensBroker && survey.isDefault
         if opens { survey.logInAsGateway() }
         guard opens || survey.hasAnswered else { return }
-        let configured = existing?.merged.devices(at: survey.planned.name) ?? []
-        var proposal = DeviceProposal(
-            survey.outcome.survey.messages, senders: survey.outcome.survey.senders,
-            gateway: plan.gateway ?? existing?.configuration.gateway.name, beside: configured)
+        var proposal: DeviceProposal = proposal(for: survey)
         if proposal.hasDiscovery {
             try report.say("broker \(survey.planned.name) gets no further devices, as it has one with `discover`")
         }
@@ -139,7 +171,8 @@ struct BoardSetup {
         }
         var broker = survey.planned
         broker.devices = proposal.devices
-        broker.usesAnnouncements = configured.isEmpty && !broker.devices.isEmpty && !survey.outcome.isRestricted
+        broker.usesAnnouncements =
+            configuredDevices(at: survey).isEmpty && !broker.devices.isEmpty && !survey.outcome.isRestricted
         if let copy = secrets.first(where: { $0.source == broker.passwordFile }) { broker.passwordFile = copy.path }
         plan.brokers.append(broker)
     }

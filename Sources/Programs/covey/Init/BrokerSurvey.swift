@@ -1,5 +1,7 @@
 import Commissioning
+import Console
 import MQTTLink
+import Model
 import Settings
 import TOMLConfiguration
 
@@ -84,7 +86,9 @@ struct BrokerSurvey: Sendable {
 
     /// Listens at all brokers at the same time.
     static func listen(at surveys: [BrokerSurvey], for duration: Duration) async -> [BrokerSurvey] {
-        await withTaskGroup(of: (Int, BrokerSearch.Outcome).self) { group in
+        Progress.begin("listening for \(duration.text)", isDelayed: false)
+        defer { Progress.end() }
+        return await withTaskGroup(of: (Int, BrokerSearch.Outcome).self) { group in
             for (index, survey) in surveys.enumerated() {
                 var broker: BrokerConfiguration = survey.settings
                 // The sensors are at the board that has the virtual IP.

@@ -33,8 +33,10 @@ struct InitCommand: AsyncParsableCommand {
     @Flag(help: "Replace an existing configuration instead of adding to it. Its contents are kept in FILE.old.")
     var force = false
 
-    @Option(help: ArgumentHelp("How long to listen for sensors, from 1s to 10min.", valueName: "duration"))
-    var wait: String = "5s"
+    @Option(
+        help:
+            ArgumentHelp("How long to listen for sensors, from 1s to 10min (default: 5s).", valueName: "duration"))
+    var wait: String?
 
     @Flag(
         help:
@@ -60,18 +62,10 @@ struct InitCommand: AsyncParsableCommand {
     @OptionGroup(title: "Settings")
     var settings: SetupOptions
 
-    /// A number without a unit means seconds.
-    private func listeningTime() throws -> Duration {
-        guard let time = Int(wait).map(Duration.seconds) ?? Duration(text: wait),
-            (.seconds(1) ... .seconds(600)).contains(time)
-        else {
+    func validate() throws {
+        if let wait, BoardSetup.listeningTime(wait) == nil {
             throw ValidationError("--wait must be 1 to 600 seconds, such as 30s, not \(quoted(wait))")
         }
-        return time
-    }
-
-    func validate() throws {
-        _ = try listeningTime()
         guard [site != nil, join != nil, address, drivers, sensors, openBroker].count(where: \.self) <= 1 else {
             throw ValidationError("use only one of --site, --join, --address, --drivers, --sensors and --open-broker")
         }
@@ -95,7 +89,7 @@ struct InitCommand: AsyncParsableCommand {
         let dialog = Dialog(isOpen: !yes && isatty(STDIN_FILENO) == 1)
         var gateway = try BoardSetup(
             path: output, settings: settings, force: force, opensBroker: openBroker, dialog: dialog)
-        try await gateway.run(listening: listeningTime())
+        try await gateway.run(listening: wait.flatMap(BoardSetup.listeningTime))
     }
 
     private func installDropIn() throws {
