@@ -75,12 +75,12 @@ package struct RowRemarks: Sendable {
     private func text(of doubt: Doubt, in row: WindowRow) -> String {
         let amount = DisplayUnit(for: row.identity.series.unit).text(of: doubt.amount.magnitude)
         let time = zone.minuteText(of: doubt.time)
-        let step = "it \(doubt.amount < 0 ? "falls" : "leaps") by \(amount) around \(time)"
+        let step = "it \(doubt.amount < 0 ? "falls" : "leaps") by \(amount) in the hour after \(time)"
         return switch doubt.kind {
         case .leap: "\(step), which is taken for a fault or another meter, and is not counted"
         case .unusual: "\(step), which is far more than usual, and is counted"
         case .reset: "\(step), which is taken for a reset, so it counts from zero"
-        case .misreading: "a misreading around \(time) is left out; it is off by \(amount)"
+        case .misreading: "a misreading in the hour after \(time) is left out; it is off by \(amount)"
         case .gap: "it has a gap from \(time); the \(amount) used during the gap count at its end"
         case .missing: "it began again at zero between two readings before \(time), so some of its use may be missing"
         }
