@@ -88,6 +88,7 @@ private func batch(_ values: [Value], at time: Int64 = 1_763_700_000_123, device
             #expect(try await sink("public.readings").send(unsynced) == .accepted)
         }
         #expect(try await server.query("SELECT extract(epoch FROM t)::bigint FROM readings") == "5")
+        #expect(try await server.query("SELECT count(*) FROM pg_indexes WHERE indexdef LIKE '%(metric, t)'") == "1")
         try await server.query("CREATE TABLE bare (LIKE readings)")
         #expect(try await "\(sink("bare").send(batch([.number(1)])))".contains("needs a unique key"))
 

@@ -36,6 +36,8 @@ package actor PostgresSink: Sink {
 
     private let url: String
     private let table: String
+    /// The name of the index that a new table gets for the queries of charts.
+    private let index: String
     private let passwordFile: String?
     private let caFile: String?
     private let timeout: RequestTimeout
@@ -61,6 +63,7 @@ package actor PostgresSink: Sink {
         self.meter = meter
         self.url = url
         self.table = table.split(separator: ".").map { "\"\($0)\"" }.joined(separator: ".")
+        index = "\"\(table.split(separator: ".").last ?? "")_metric_t_idx\""
         self.passwordFile = passwordFile
         self.caFile = caFile
         self.timeout = timeout
@@ -202,7 +205,8 @@ package actor PostgresSink: Sink {
         let create = """
             CREATE TABLE IF NOT EXISTS \(table) (t timestamptz NOT NULL, gateway text NOT NULL, device text NOT NULL,
                 metric text NOT NULL, unit text, quality text NOT NULL, value double precision, text text,
-                node text COLLATE "C", log text COLLATE "C", "offset" bigint, PRIMARY KEY (\(Self.key)))
+                node text COLLATE "C", log text COLLATE "C", "offset" bigint, PRIMARY KEY (\(Self.key)));
+            CREATE INDEX IF NOT EXISTS \(index) ON \(table) (metric, t)
             """
         // The insert fails if the table lacks a column, or the key without which repetitions would be stored.
         let exists = try new.run("SELECT to_regclass('\(table)') IS NOT NULL") == "t"
