@@ -84,7 +84,7 @@ package struct StorageFacts: Sendable {
                 check, .problem, "\(path) is in memory: a restart of the machine loses all readings",
                 remedy: "set data_dir in [gateway] to a folder on a disk")
         }
-        let missing = Int(storage.ringSize.rawValue) - ringBytes
+        let missing = Int(storage.ringSize(freeBytes: freeBytes, ringBytes: ringBytes).rawValue) - ringBytes
         let needed = missing > 0 ? missing + Self.reserve : Self.reserve
         if freeBytes < needed {
             return Finding(

@@ -5,6 +5,7 @@ import Settings
 package struct StorageConfiguration: Hashable, Sendable {
     /// A whole number of segments of 4 MiB, at least 8.
     package var ringSize: ByteCount
+    @Incidental private var isRingSizeDeclared: Bool = false
     /// The limit for the index of the history.
     package var indexSize: ByteCount
     /// How long a reading may wait for its sync, unless its device has another setting. With zero it is synced at once.
@@ -41,15 +42,31 @@ extension StorageConfiguration {
     /// Losing more than a minute of readings would not count as durable.
     static var window: ValueType<Duration> { .duration(.zero ... .seconds(60), zero: "sync") }
 
+    /// With fewer than eight segments there is no space to merge and to evict whole ones.
+    private static let smallestRing: ByteCount = .mebibytes(32)
+
+    /// Returns the size that the ring is to have on a disk. The default leaves as much for the index as it takes, and
+    /// as much again for the system.
+    ///
+    /// - Parameter ringBytes: What the ring has already.
+    package func ringSize(freeBytes: Int, ringBytes: Int) -> ByteCount {
+        guard !isRingSizeDeclared else { return ringSize }
+        let share: Int64 = Int64(freeBytes / 3 + ringBytes / 3) / Self.segmentBytes * Self.segmentBytes
+        return ByteCount(
+            min(
+                ringSize.rawValue,
+                max(share, Int64(ringBytes) / Self.segmentBytes * Self.segmentBytes, Self.smallestRing.rawValue)))
+    }
+
     init(_ table: TableReader) {
-        // With fewer than eight segments there is no space to merge and to evict whole ones.
         let size = table.value(
-            "ring_size", .size(.mebibytes(32) ... .mebibytes(1 << 20)), default: .mebibytes(1024),
-            "The size of the ring, rounded down to a multiple of 4 MiB. It is allocated at the first start. `covey check` shows how long an outage it covers."
+            "ring_size", .size(Self.smallestRing ... .mebibytes(1 << 20)), default: .mebibytes(1024),
+            "The size of the ring, rounded down to a multiple of 4 MiB. It is allocated at the first start. The default takes at most a third of the free space. `covey check` shows how long an outage it covers."
         )
         let wholeSegments = ByteCount(size.rawValue / Self.segmentBytes * Self.segmentBytes)
         table.show("ring_size", TOMLText.quoted(TOMLText.exact(wholeSegments)))
         ringSize = wholeSegments
+        isRingSizeDeclared = table.has("ring_size")
         indexSize =
             table.optional(
                 "index_size", .size(ByteCount(0) ... .mebibytes(1 << 20)), unset: "as `ring_size`",

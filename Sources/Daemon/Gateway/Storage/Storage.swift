@@ -91,15 +91,18 @@ struct Storage: Sendable {
         _ configuration: GatewayConfiguration, now: MonotonicInstant, wasUsed: Bool, _ findings: inout [String]
     ) throws(GatewayError) -> (FileDisk, RingLog) {
         let path = configuration.gateway.dataDirectory + "/ring"
+        var storage: StorageConfiguration = configuration.storage
+        storage.ringSize = storage.ringSize(
+            freeBytes: VolatileStorage.freeBytes(configuration.gateway.dataDirectory), ringBytes: size(of: path))
         if let overlay = OverlaidFile(path), overlay.isInLowerLayer {
             let reason = "the overlay at \(overlay.mountPoint) would copy all of \(path) into memory"
-            return try openClosed(path, configuration.storage, because: reason, now: now, &findings)
+            return try openClosed(path, storage, because: reason, now: now, &findings)
         }
         do {
-            return try openWritable(path, configuration.storage, wasUsed: wasUsed, &findings)
+            return try openWritable(path, storage, wasUsed: wasUsed, &findings)
         } catch {
             findings.append("\(error); readings stay in memory until \(path) can be written")
-            return try openClosed(path, configuration.storage, because: error.description, now: now, &findings)
+            return try openClosed(path, storage, because: error.description, now: now, &findings)
         }
     }
 

@@ -16,7 +16,7 @@ package final class Site: Sendable {
 
     /// - Parameter more: TOML that is appended to the broker, the load devices and the upload that every site has.
     package init(
-        ringSize: String = "32 MiB", window: String = "50 ms", brokerAlarm: String = "10 min",
+        ringSize: String? = "32 MiB", window: String = "50 ms", brokerAlarm: String = "10 min",
         brokerOptions: [String] = Site.largeQueues,
         more: String = ""
     ) async throws {
@@ -35,7 +35,7 @@ package final class Site: Sendable {
             [api]
             socket = "\(launcher.socket)"
             [storage]
-            ring_size     = "\(ringSize)"
+            \(ringSize.map { "ring_size = \"\($0)\"" } ?? "")
             commit_window = "\(window)"
             [[broker]]
             name = "local"

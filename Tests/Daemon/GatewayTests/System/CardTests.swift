@@ -8,7 +8,7 @@ import Testing
 struct CardTests {
     /// A site with its data directory on a simulated card.
     private func makeSite(
-        mebibytes: Int, ringSize: String = "32 MiB", more: String = ""
+        mebibytes: Int, ringSize: String? = "32 MiB", more: String = ""
     ) async throws -> (Site, Card) {
         let site = try await Site(ringSize: ringSize, more: more)
         return (site, try Card(at: site.directory + "/data", mebibytes: mebibytes))
@@ -180,6 +180,18 @@ struct CardTests {
         try await load.run(count: 50, rate: nil)
         try await expectWhole(site, load)
         try await endWhole(site, load)
+        try card.pull()
+    }
+
+    @Test("The default ring leaves two thirds of a small card free, also after a restart")
+    func leavesRoom() async throws {
+        let (site, card) = try await makeSite(mebibytes: 200, ringSize: nil)
+        for _ in 0..<2 {
+            try await site.start()
+            #expect(try await (12...16).contains(site.status().ring.segments))
+            #expect(await site.terminate() == .exited(0))
+        }
+        await site.end()
         try card.pull()
     }
 
