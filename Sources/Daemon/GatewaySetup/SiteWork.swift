@@ -25,11 +25,12 @@ extension GatewayConfiguration {
         let switching = relays.map { duty(of: $0).following(leader(of: $0.device)) }
         let commanding = sharedCommandTakers.filter { !isRelay($0) }.map(duty(ofCommandsTo:))
         let rules: [Duty?] = monitoring.alarms.map { duty(of: $0) } + derived + switching + commanding
+        let work: [Duty?] = polling + rules + notifiers + uploads.map { duty(of: $0) }
         // Leaders go first, so that their followers move in the same step.
-        return groups.map(duty(ofGroup:))
-            + (polling + rules + notifiers + uploads.map { duty(of: $0) }).compactMap(\.self)
-            + windowLengths.map(duty(ofWindows:)) + sharedDerivations(brokers).map(\.duty)
-            + sharedAlarms(brokers).flatMap { Set($0.duties.values).sorted { $0.name < $1.name } }
+        var all: [Duty] = groups.map(duty(ofGroup:)) + work.compactMap(\.self)
+        all += windowLengths.map(duty(ofWindows:))
+        all += sharedDerivations(brokers).map(\.duty)
+        return all + sharedAlarms(brokers).flatMap { Set($0.duties.values).sorted { $0.name < $1.name } }
     }
 
     /// Without a site, the duties of the derived series whose first input comes from a shared broker.
