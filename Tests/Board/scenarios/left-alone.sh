@@ -22,7 +22,7 @@ start north
 cp "$covey" /dev/shm/north/covey.deb
 on north 'cp covey.deb /root && clock_synchronized'
 typed north 'apt install --yes ./covey.deb mosquitto keepalived' | sed -n 1p
-answered north 'covey init' y '' '' '' '' >"$folder/init"
+answered north 'covey init' y '' '' '' '' n >"$folder/init"
 on north "cat >/root/entries <<'TOML'
 
 [[device]]

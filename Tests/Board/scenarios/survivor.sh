@@ -10,7 +10,7 @@ start north
 cp "$covey" /dev/shm/north/covey.deb
 on north 'cp covey.deb /root && clock_synchronized'
 typed north 'apt install --yes ./covey.deb mosquitto keepalived' | sed -n 1p
-answered north 'covey init' y '' '' '' '' >"$folder/init"
+answered north 'covey init' y '' '' '' '' n >"$folder/init"
 on north "install -m 640 -g covey /dev/null /etc/covey/phone.token && echo secret >/etc/covey/phone.token
 cat >/root/entries <<'TOML'
 

@@ -17,8 +17,8 @@ on north 'cp covey_0.deb /root && apt-get purge --yes mosquitto && rm -f /etc/ap
     >"$folder/preparation" || fail "$(cat "$folder/preparation")"
 
 typed north 'apt install --yes ./covey_*.deb'
-# The answers: open the broker, no GPIO line, no receiver, write, start.
-answered north 'covey init' y '' '' '' '' | tee "$folder/init"
+# The answers: open the broker, no GPIO line, no receiver, write, start, no set-up in a browser.
+answered north 'covey init' y '' '' '' '' n | tee "$folder/init"
 typed north 'covey web'
 
 read -r host port user password < <(sed -n 's/.*MqttHost \(.*\); MqttPort \(.*\); MqttUser \(.*\); MqttPassword \(\w*\).*/\1 \2 \3 \4/p' \
