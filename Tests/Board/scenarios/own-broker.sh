@@ -11,7 +11,7 @@ answered north 'covey init --yes --wait 1'
 is_closed || fail "--yes has opened the broker"
 typed north 'covey init --wait 1 <<<y'
 is_closed || fail "a run without a terminal has opened the broker"
-answered north 'covey init --wait 1' n '' ''
+answered north 'covey init --wait 1' n '' '' n
 is_closed || fail "a no has opened the broker"
 { typed north 'covey doctor' || true; } | grep 'only on the loopback.*--open-broker'
 
