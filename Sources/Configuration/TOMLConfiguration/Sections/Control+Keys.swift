@@ -36,7 +36,7 @@ extension ControlRule {
             "on_when", .stateName, inSite: true, field: FormField(.state, "On when it is"),
             "Switches on in this state of a float or a contact, such as `\"open\"`, and off in the other.")
         schedule = table.schedule(
-            "The times when the control is active, such as `Mon-Fri 06:00-08:30` and `22:00-02:00`. Without a `series`, the relay is on throughout. At other times, other rules decide, and the relay is off if none applies."
+            "The times when the control is active, such as `Mon-Fri 06:00-08:30`. Without a `series`, the relay is on throughout. At other times, other rules decide, and the relay is off if none applies."
         )
         declaredAge = table.maximumAge("If no reading arrives for this long, the relay goes to its safe state.")
         safeLevel = table.optional(
