@@ -120,7 +120,7 @@ struct BoardSetup {
         guard dialog.isOpen, !answered.isEmpty, !isClosed, answered.allSatisfy({ proposal(for: $0).devices.isEmpty })
         else { return nil }
         var time: Duration?
-        try await dialog.ask("No new sensor has sent. Time to listen for one, such as 2min (Enter to go on):") {
+        try await dialog.ask("No new sensor was found. How long to keep listening, such as 2min (Enter to skip):") {
             time = Self.listeningTime($0)
             if time == nil { throw Failure(.usage, "enter a time from 1s to 10min") }
         }
