@@ -6,7 +6,7 @@
 /**
  * @typedef {{device: string, metric: string, gateway: string, node?: string, unit?: string, t: number, value: number | boolean | string,
  *   quality: string, state?: string, log?: string, offset?: number, history?: number[], interval_ms?: number, retained?: boolean,
- *   ended_t?: number, receivedAt?: number}} Reading
+ *   site?: string, ended_t?: number, receivedAt?: number}} Reading
  */
 /** @typedef {API.Meaning} Meaning */
 /** @typedef {API.ChartStep} Step */
