@@ -243,6 +243,16 @@ use("Undo the last change")
 see("is undone")
 assert "max_on" not in north.covey("site", "show") and limits() == [17, 19], limits()
 
+# A value that a device does not repeat after its last will must not keep it offline.
+air.publish("tele/air/SENSOR", {"Switch1": "ON"})
+until("the switch is stored", lambda: any(each["metric"] == "Switch1" for each in north.get("/v1/latest")))
+air.reboot()
+until("its value has ended", lambda: any(each["metric"] == "Switch1" and each["state"] == "offline" for each in north.get("/v1/latest")))
+air.temperature = 23.4
+browser.go("overview")
+see("23.4")
+assert "offline" not in browser.text().lower(), browser.text()
+
 north.process.terminate()
 north.process.wait()
 succeed("invite", "--config", north.file)

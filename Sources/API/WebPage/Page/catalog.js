@@ -197,12 +197,16 @@ const isPeriodic = reading => typeof reading.value === "number" && meanings.valu
   && (meaningOf(reading)?.max_hold_s ?? 0) * SECOND <= DAY;
 
 /**
- * The gateway has ended its values, or the broker retains its last will.
+ * The gateway has ended its values, or the broker retains its last will, and the device has not been heard since.
  * @param {Device} device
  */
-const isOffline = ({ id, readings }) => readings.some(({ state, metric, value, t }) => state === "offline"
-  || value === false && (["online", "availability"].includes(metric) || id === "bridge" && metric === "state")
-    && !readings.some(reading => isPeriodic(reading) && reading.state === "current" && reading.t > t));
+function isOffline({ id, readings }) {
+  /** @param {Reading} reading */
+  const isPresence = ({ metric }) => ["online", "availability"].includes(metric) || id === "bridge" && metric === "state";
+  const signs = readings.filter(each => isPresence(each) ? each.value === true && each.state !== "offline" : isPeriodic(each) && each.state === "current");
+  const ends = readings.filter(each => each.state === "offline" || isPresence(each) && each.value === false);
+  return ends.some(end => !signs.some(sign => sign.t > (end.ended_t ?? end.t)));
+}
 
 /**
  * A series of the site depends on no gateway, although the site may have the name of its first board.
