@@ -6,11 +6,11 @@ import History
 import KeyValue
 import LogFormat
 import Logging
-import Model
+package import Model
 import Posix
 import RingLog
 import SavedFiles
-import TOMLConfiguration
+package import TOMLConfiguration
 
 /// The ring and the key-value store of a gateway. Damaged files do not keep a gateway from starting: they are renamed,
 /// and reported in ``findings``.
@@ -80,7 +80,7 @@ struct Storage: Sendable {
     }
 
     /// 0 for anything but a regular file.
-    private static func size(of path: String) -> Int {
+    fileprivate static func size(of path: String) -> Int {
         var status = stat()
         return stat(path, &status) == 0 && status.st_mode & S_IFMT == S_IFREG ? status.st_size : 0
     }
@@ -92,8 +92,7 @@ struct Storage: Sendable {
     ) throws(GatewayError) -> (FileDisk, RingLog) {
         let path = configuration.gateway.dataDirectory + "/ring"
         var storage: StorageConfiguration = configuration.storage
-        storage.ringSize = storage.ringSize(
-            freeBytes: VolatileStorage.freeBytes(configuration.gateway.dataDirectory), ringBytes: size(of: path))
+        storage.ringSize = configuration.ringSizeOnDisk
         if let overlay = OverlaidFile(path), overlay.isInLowerLayer {
             let reason = "the overlay at \(overlay.mountPoint) would copy all of \(path) into memory"
             return try openClosed(path, storage, because: reason, now: now, &findings)
@@ -271,5 +270,17 @@ enum GatewayError: Error, Hashable, Sendable, CustomStringConvertible {
         case .storage(let text), .unusable(let text): text
         case .part(let name, let text): "\(name): \(text)"
         }
+    }
+}
+
+extension GatewayConfiguration {
+    /// The size that the ring has, or gets at the next start.
+    package var ringSizeOnDisk: ByteCount {
+        let folder: String = gateway.dataDirectory
+        // Before the first start, the folder does not exist.
+        let existing: String = File.exists(folder) ? folder : File.parent(of: folder)
+        guard File.exists(existing) else { return storage.ringSize }
+        return storage.ringSize(
+            freeBytes: VolatileStorage.freeBytes(existing), ringBytes: Storage.size(of: folder + "/ring"))
     }
 }

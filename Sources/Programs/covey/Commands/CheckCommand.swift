@@ -63,7 +63,7 @@ struct CheckCommand: ParsableCommand {
                 for condition in configuration.expiringCertificates(at: wallNow()) {
                     try output.line(printable(condition.text))
                 }
-                for line in Self.capacity(configuration.storage.ringSize) + configuration.trafficEstimates {
+                for line in Self.capacity(configuration.ringSizeOnDisk) + configuration.trafficEstimates {
                     try output.line(line)
                 }
             }
