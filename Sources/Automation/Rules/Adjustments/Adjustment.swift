@@ -53,6 +53,11 @@ package struct Adjustment: Hashable, Sendable {
     package static let limit = 256
     package static let periodLimit = 64
 
+    /// Returns a number that is equal on gateways with the same adjustments, and 0 without any.
+    package static func digest(of all: [String: Adjustment]) -> UInt64 {
+        all.reduce(0) { $0 &+ "\($1.key) \($1.value.time.rawValue)".stableHash }
+    }
+
     package private(set) var values: Values
     /// The values of the configuration that ``values`` have replaced.
     package private(set) var original: Values

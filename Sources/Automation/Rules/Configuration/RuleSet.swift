@@ -67,6 +67,8 @@ package struct RuleSet: Sendable {
     package var canAsk: @Sendable (Series) -> Bool = { _ in false }
     /// `true` if the last processes have crashed. Waits after each start could then keep a relay on for ever.
     package var isInCrashLoop: Bool = false
+    /// See ``Adjustment/digest(of:)``.
+    package var adjustmentDigest: UInt64 = 0
     private(set) var catalogue = Catalogue(gateway: "")
 
     package init() {}

@@ -18,6 +18,7 @@ extension RuleEngine {
             let alarmsBefore = step.index.alarms.map(\.entry.id)
             merge(state, of: peer, &step)
             exchange.receivedState(from: peer, wantsAnswer: wantsAnswer, sentAt: sentAt)
+            exchange.setAdjustments(state.adjustmentDigest, of: peer)
             step.awaitsPeer = exchange.isWaiting
             // A peer that returns may bring an alarm that is over. That must not switch a relay.
             if step.index.alarms.map(\.entry.id) != alarmsBefore { alarms.tick(values, &step) }
@@ -79,6 +80,7 @@ extension RuleEngine {
             saved: savedRules, evidence: alarms.evidence(values, step), interests: interests.own,
             clock: rules.isSite ? clock.offer(at: step.timestamp) : nil)
         content.ages = facts.agesForPeers(now: now)
+        content.adjustmentDigest = rules.adjustmentDigest
         let state = content.encoded
         let needsValues: Bool = due.contains(where: \.needsValues)
         let dated = needsValues ? values.all.flatMap(\.forPeers) : []

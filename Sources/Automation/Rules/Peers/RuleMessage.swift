@@ -40,7 +40,7 @@ extension SavedRules {
 /// | kind | rest | trailer |
 /// |---|---|---|
 /// | 0, new readings | a list; each: series, value, time, and a list of duties, which is sent empty and ignored | a byte for the ``Observation/Kind`` of each; the optional ``Observation/actual`` of each, unless none has one |
-/// | 1, state | a byte that is 1 to ask for an answer; ``SavedRules``; a list of duties, each with a list of ``EvidenceReport``s | a list of ``Interest``s, each a byte and a text; optionally the wall clock, and a byte that is 1 if that is the sender's own; a list of ``EntryAge``s; a list with the ``EvidenceReport/deafTime`` of each report, unless all are 0 |
+/// | 1, state | a byte that is 1 to ask for an answer; ``SavedRules``; a list of duties, each with a list of ``EvidenceReport``s | a list of ``Interest``s, each a byte and a text; optionally the wall clock, and a byte that is 1 if that is the sender's own; a list of ``EntryAge``s; a list with the ``EvidenceReport/deafTime`` of each report, unless all are 0 and nothing follows; 8 bytes of ``RuleSet/adjustmentDigest``, unless that is 0 |
 /// | 2, current values | as 0 | as 0 |
 /// | 3, values of which a change was lost | as 2; the time is that of the loss | as 0 |
 /// | 4, series whose devices may be asleep | as 2; the time is that of the will | as 0 |
@@ -58,6 +58,7 @@ enum RuleMessage {
         var interests: [Interest] = []
         var clock: SiteClock.Offer?
         var ages: [EntryAge] = []
+        var adjustmentDigest: UInt64 = 0
 
         /// The same for all peers.
         var encoded: [UInt8] {
@@ -76,7 +77,10 @@ enum RuleMessage {
             }
             bytes.append(ages: ages)
             let deafTimes = evidence.flatMap(\.evidence).map(\.deafTime)
-            if deafTimes.contains(where: { $0 > .zero }) { bytes.append(list: deafTimes) { $0.append(duration: $1) } }
+            if adjustmentDigest != 0 || deafTimes.contains(where: { $0 > .zero }) {
+                bytes.append(list: deafTimes) { $0.append(duration: $1) }
+            }
+            if adjustmentDigest != 0 { bytes.append(fixed: adjustmentDigest) }
             return bytes
         }
     }
@@ -198,6 +202,8 @@ enum RuleMessage {
                 }
             }
         }
-        return State(saved: saved, evidence: evidence, interests: interests, clock: clock, ages: ages)
+        return State(
+            saved: saved, evidence: evidence, interests: interests, clock: clock, ages: ages,
+            adjustmentDigest: reader.isAtEnd ? 0 : try reader.fixed(UInt64.self))
     }
 }

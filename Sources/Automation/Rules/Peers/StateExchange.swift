@@ -15,6 +15,8 @@ struct StateExchange: Sendable {
         var awaitedUntil: Duration?
         /// `true` if it gets the current values with the next state.
         var needsValues = true
+        /// The digest in its last state.
+        var adjustments: UInt64?
     }
 
     /// Relates the clock of a peer's process to this gateway's.
@@ -35,9 +37,17 @@ struct StateExchange: Sendable {
     private var schedule = ResendSchedule<String>(interval: .seconds(10))
     /// The time until which the bytes that were sent use up the rate.
     private var busyUntil = Duration.zero
+    /// The digest of this gateway's adjustments, and the time until which it waits for those of its peers.
+    private var adjustments: (digest: UInt64, dueAt: Duration) = (0, .zero)
 
-    /// `true` while a peer that has just become present may know better.
-    var isWaiting: Bool { peers.contains { $0.awaitedUntil != nil } }
+    /// `true` while a peer that has just become present may know better. After a start it is also `true` while a peer
+    /// has other adjustments, as somebody may have changed a limit while this gateway was off.
+    var isWaiting: Bool {
+        peers.contains { peer in
+            let differs: Bool = peer.adjustments.map { $0 != adjustments.digest } ?? false
+            return peer.awaitedUntil != nil || differs && lastStep < adjustments.dueAt
+        }
+    }
 
     /// `true` if the state of a present peer has arrived, or is no longer awaited.
     var hasInformedPeer: Bool { peers.contains { $0.awaitedUntil == nil } }
@@ -57,6 +67,12 @@ struct StateExchange: Sendable {
         for index in peers.indices where peers[index].awaitedUntil.map({ $0 <= now }) ?? false {
             peers[index].awaitedUntil = nil
         }
+    }
+
+    mutating func expectAdjustments(_ digest: UInt64, until dueAt: Duration) { adjustments = (digest, dueAt) }
+
+    mutating func setAdjustments(_ digest: UInt64, of name: String) {
+        if let index = peers.firstIndex(where: { $0.name == name }) { peers[index].adjustments = digest }
     }
 
     mutating func markChanged() { schedule.markChanged() }

@@ -288,6 +288,8 @@ actor RuleRunner {
         guard defined?.edition != context.live.edition || defined?.names != revision else { return }
         names.update(context.configuration)
         let version = (edition: context.live.edition, names: revision)
+        // It is read first, so that it is never newer than the rules.
+        let digest: UInt64 = Adjustment.digest(of: context.live.adjustments)
         let configuration = context.live.adjusted
         let brokers = context.sharedCatalogue.sharedBrokers
         var rules = configuration.ruleSet(sharing: brokers)
@@ -302,6 +304,7 @@ actor RuleRunner {
         rules.adopt(context.catalogue)
         rules.adopt(notifiersOfPeers: names.notifiersOfPeers.all, defaults: names.notifiersOfPeers.defaults)
         rules.isInCrashLoop = isInCrashLoop
+        rules.adjustmentDigest = digest
         rules.isOfSite = { names.isOfSite($0) }
         rules.exists = { [isSite = rules.isSite] source in
             let device = source.series.device
