@@ -20,11 +20,11 @@ extension RingSnapshot {
     /// - Parameter scope: Gets a series, and the name of the gateway that has stored it.
     package init(of core: GatewayCore, owners: LogOwners, boot: BootID, scope: (Series, String) -> Scope) {
         self.init()
-        let values: [NewestValue] = core.newestValues(
-            among: core.latest.allEntries + core.copiedLatest.allEntries, owners: owners, isOfSite: { _, _ in false })
-        latest = values.map { value in
+        let entries: [LatestTable.Entry] = core.latest.allEntries + core.copiedLatest.allEntries
+        let scopes: [Scope] = entries.map { scope($0.stored.reading.series, owners[$0].name) }
+        let values: [NewestValue] = core.values(of: zip(entries, scopes).map { ($0, $1 == .common) }, owners: owners)
+        latest = zip(values, scopes).map { value, scope in
             let item = NativeBatch.Item(value.entry.stored, clock: core.ring.clock)
-            let scope: Scope = scope(item.series, value.owner.name)
             var entry = Entry(
                 SiteSeries(item.series, board: scope == .common ? nil : value.owner.name), item.value,
                 quality: item.quality, time: item.time)

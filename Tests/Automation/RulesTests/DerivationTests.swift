@@ -140,6 +140,17 @@ import Testing
         #expect(rules.derived.last == 500)
     }
 
+    @Test func `a clock that is behind does not make an earlier power the last one`() {
+        var ring = RingSnapshot()
+        let power = SiteSeries(Series(device: DeviceID("air"), metric: "t", unit: "kW"))
+        ring.latest = [(3600, 1_000_000), (0, 2_000_000)].map {
+            RingSnapshot.Entry(power, .number($0), quality: .good, time: UnixTime($1))
+        }
+        var rules = LoneRules(derived: [Self.energy], ring: ring)
+        rules.run(10)
+        #expect(rules.derived == [0])
+    }
+
     @Test(arguments: ["air", "door"]) func `an unreadable device is notified if it is a meter`(device: String) {
         var rules = LoneRules(derived: [Self.energy])
         rules.run(70, conditions: [Condition(.deviceUnreadable, device, "no message can be read")])

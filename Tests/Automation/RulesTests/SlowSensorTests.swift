@@ -126,6 +126,28 @@ import Testing
         #expect(rules.switchings == ["20 heater on", "60 heater off"] + (hasEnded ? [] : ["75 heater on"]))
     }
 
+    @Test func `a stored value starts no relay if a peer reports its end during the wait`() {
+        var rules = heating()
+        rules.declare { $0.habit = nil }
+        restart(&rules, isOn: false)
+        rules.run(3)
+        rules.ring.latest[0].hasEnded = true
+        rules.step(.ring(rules.ring))
+        rules.run(30)
+        #expect(rules.switchings == ["20 heater on", "60 heater off"])
+    }
+
+    @Test func `the end of another board's earlier value leaves the newest one alone`() {
+        var rules = heating()
+        rules.declare { $0.habit = nil }
+        var earlier = RingSnapshot.Entry(rules.ring.latest[0].source, .number(12), quality: .good, time: UnixTime(5000))
+        earlier.hasEnded = true
+        rules.ring.latest.append(earlier)
+        restart(&rules, isOn: false)
+        rules.run(30)
+        #expect(rules.switchings.last == "75 heater on")
+    }
+
     // MARK: Silence
 
     private func watching(_ series: String, change: (inout AlarmRule) -> Void = { _ in }) -> LoneRules {

@@ -223,7 +223,7 @@ package struct RuleEngine: Sendable {
         forgetUnreadValues(step.rules)
         let recalled = observer.recalled(from: ring, gateway: name, at: step.timestamp)
         alarms.setRules(recalled: recalled.map(\.source), stored: ring.ownAlarms, wasSite: old.isSite, values, &step)
-        recall(recalled, from: ring, step)
+        recall(from: ring, step)
         historyReader.noteStart(ring, step)
         exchange.markChanged()
     }

@@ -8,7 +8,7 @@ import Model
 /// |---|---|---|
 /// | the unsent notifications of an alarm from old readings | a peer is present | withheld; the owner decides anew |
 /// | a fault that isolation can cause | the process resumes | its `fault_delay` begins again |
-/// | the same | the isolation ends | removed |
+/// | the same, except that of a sensor from before | the isolation ends | removed |
 /// | an unsent notification of such faults | the first peer is present | removed; people get the end of the outage |
 struct ProvisionalEntries: Sendable {
     /// The alarms that this gateway has raised without its peers, from readings of the time before.
@@ -57,9 +57,15 @@ struct ProvisionalEntries: Sendable {
         step.facts.commit()
     }
 
-    /// Removes the faults of this gateway that its isolation may have caused.
+    /// Removes the faults of this gateway that its isolation may have caused. A sensor that had failed before
+    /// keeps its fault, as no later check would find one that has not been heard since the start.
     static func withdrawFaults(_ step: inout Step) {
-        let doubtful = step.ownFaults.filter { $0.content.mayComeFromIsolation || $0.content.isCutOff }
+        let longestIsolation: Duration = step.now - step.isolation.lostPeersAt + DutyMachine.peerTimeout
+        let doubtful = step.ownFaults.filter { entry, fault in
+            let isEarlier: Bool = step.facts.watchedAge(of: entry.id, now: step.now) > longestIsolation
+            if isEarlier, fault.failure?.isOfSensor == true { return false }
+            return fault.mayComeFromIsolation || fault.isCutOff
+        }
         step.remove(doubtful.map(\.entry))
         step.facts.commit()
     }

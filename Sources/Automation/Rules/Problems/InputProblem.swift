@@ -29,7 +29,7 @@ enum InputProblem: Equatable, Sendable {
     var text: String {
         switch self {
         case .notSeenYet(let series): "\(series) has not been seen yet"
-        case .silent(let series, let maximumAge): "\(series) is silent for \(maximumAge.text)"
+        case .silent(let series, let maximumAge): "\(series) is silent for over \(maximumAge.text)"
         case .noUsableValue(let series): "\(series) has no usable value"
         case .unknownState(let series, let name): "\(series) has no state called \(name)"
         case .mayHaveChanged(let series): "\(series) may have changed unheard, and must report again"

@@ -79,6 +79,7 @@ struct Controller: Sendable {
             return asksForOther && step.now >= values.firstValuesDueAt ? .noInput(problem) : .awaitingInput(problem)
         case .unseen where step.awaitsFirstReading(since: since, for: maximumAge, unless: .controlUnable, rule.name):
             return .awaitingInput(.notSeenYet(series: series))
+        case .unseen where step.now - since <= maximumAge: return .noInput(.noUsableValue(series: series))
         case .unseen: return .noInput(.silent(series: series, maximumAge: maximumAge))
         case .unusable(let problem): return .noInput(problem)
         case .value(let value, let time):

@@ -200,6 +200,12 @@ struct CurrentValues: Sendable {
         change(value.source) { if $0.current?.isUsable != true { $0.lastUsable = value.isUsable ? value : nil } }
     }
 
+    /// Forgets the last value before the start, unless the series has had anything since.
+    mutating func dropRecalled(_ source: SiteSeries) {
+        guard let entry: Entry = self[source], entry.isOnlyRecalled, entry.lastUsable != nil else { return }
+        change(source) { $0.lastUsable = nil }
+    }
+
     /// Returns `true` unless the table has this observation already, or a later one.
     func isNews(_ observation: Observation) -> Bool {
         guard !observation.kind.isConfirmation, let known = self[observation.source]?.dated else { return true }

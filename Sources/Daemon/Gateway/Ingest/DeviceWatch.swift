@@ -82,7 +82,21 @@ struct DeviceWatch: Sendable {
     private func followEndsOfPeers() async {
         let changes = Changes(of: [context.core.gossipChanges], pause: Self.pause, clock: clock)
         var known: Set<ValueEnd> = []
-        while await changes.next() { await passOnEndsOfPeers(&known) }
+        var saved: [ValueEnd] = SavedValueEnds(store: store).all
+        while await changes.next() {
+            await announce(&saved)
+            await passOnEndsOfPeers(&known)
+        }
+    }
+
+    /// Gives peers the ends from before the start, as one that has joined later would take those values for sound. An
+    /// end stays in `saved` while the clock could put new readings before it.
+    private func announce(_ saved: inout [ValueEnd]) async {
+        let now: Timestamp = clock.timestamp
+        let due: [ValueEnd] = saved.filter { now.isTrusted || $0.timestamp.boot == now.boot }
+        guard !due.isEmpty else { return }
+        saved.removeAll { now.isTrusted || $0.timestamp.boot == now.boot }
+        await context.core.handle(.valuesEnded(due))
     }
 
     /// - Parameter known: Those that were passed on already.

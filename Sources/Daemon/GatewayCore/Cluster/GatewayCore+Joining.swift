@@ -35,6 +35,7 @@ extension GatewayCore {
         restoreMembers(now: now)
         serveAgain(now: now)
         publishConfigurationsAgain(now: now)
+        publishEndsAgain(now: now)
         if let digest { publishCatalogueDigest(digest, now: now) }
     }
 

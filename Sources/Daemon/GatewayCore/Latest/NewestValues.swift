@@ -40,11 +40,26 @@ extension GatewayCore {
     package func newestValues(
         among entries: [LatestTable.Entry], owners: LogOwners, isOfSite: (DeviceID, String) -> Bool
     ) -> [NewestValue] {
+        var ofSite: [Series: LatestTable.Entry] = [:]
+        var others: [(entry: LatestTable.Entry, isOfSite: Bool)] = []
+        for entry in entries {
+            let series = entry.stored.reading.series
+            if !isOfSite(series.device, owners[entry].name) {
+                others.append((entry, false))
+            } else if ofSite[series]?.isOlder(than: entry, ring.clock) != false {
+                ofSite[series] = entry
+            }
+        }
+        return values(of: ofSite.sorted { $0.key < $1.key }.map { ($1, true) } + others, owners: owners)
+    }
+
+    /// Adds to each entry whether it still holds. A value of the site ends for all gateways if one has got its end.
+    package func values(of entries: [(entry: LatestTable.Entry, isOfSite: Bool)], owners: LogOwners) -> [NewestValue] {
         let clock = ring.clock
         let endsOfPeers = endsOfPeers.reduce(into: [NodeID: ValueEnds]()) {
             $0[$1.node, default: ValueEnds()].insert($1.end)
         }
-        func value(_ entry: LatestTable.Entry, isOfSite: Bool) -> NewestValue {
+        return entries.map { entry, isOfSite in
             var relevant =
                 isOfSite ? [ends] + endsOfPeers.values : [entry.owner.map { endsOfPeers[$0] ?? ValueEnds() } ?? ends]
             if entry.arrival == nil, isOfSite || entry.owner == nil { relevant.append(earlierEnds) }
@@ -54,17 +69,6 @@ extension GatewayCore {
                 endedAt: later.map { clock.time(of: $0.timestamp).time }.min(),
                 isOffline: later.contains { $0.metric == nil })
         }
-        var ofSite: [Series: LatestTable.Entry] = [:]
-        var others: [NewestValue] = []
-        for entry in entries {
-            let series = entry.stored.reading.series
-            if !isOfSite(series.device, owners[entry].name) {
-                others.append(value(entry, isOfSite: false))
-            } else if ofSite[series]?.isOlder(than: entry, clock) != false {
-                ofSite[series] = entry
-            }
-        }
-        return ofSite.sorted { $0.key < $1.key }.map { value($1, isOfSite: true) } + others
     }
 
     /// Removes the newest readings of devices. Their history stays.

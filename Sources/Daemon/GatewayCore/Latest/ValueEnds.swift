@@ -45,13 +45,20 @@ extension Reading {
 extension GatewayCore {
     /// Ends of series that have never had a value are ignored, so the tables bound their number.
     mutating func endValues(_ new: [ValueEnd], now: MonotonicInstant) {
-        for end in latest.known(of: new) + copiedLatest.known(of: new) {
-            guard ends.insert(end), cluster?.stage.hasStarted == true else { continue }
-            // Names may be longer than keys.
-            var key: [UInt8] = []
-            key.append(fixed: "\(end.device)\n\(end.metric ?? "")".stableHash)
-            publish(end.encoded, as: StateName(ClusterSpace.ends, key), now: now)
-        }
+        for end in latest.known(of: new) + copiedLatest.known(of: new) where ends.insert(end) { publish(end, now: now) }
+    }
+
+    /// The gossiped state begins anew when the gateway joins again.
+    mutating func publishEndsAgain(now: MonotonicInstant) {
+        for end in ends.all.sorted(by: { $0.encoded.lexicographicallyPrecedes($1.encoded) }) { publish(end, now: now) }
+    }
+
+    private mutating func publish(_ end: ValueEnd, now: MonotonicInstant) {
+        guard cluster != nil else { return }
+        // Names may be longer than keys.
+        var key: [UInt8] = []
+        key.append(fixed: "\(end.device)\n\(end.metric ?? "")".stableHash)
+        publish(end.encoded, as: StateName(ClusterSpace.ends, key), now: now)
     }
 
     /// Adds the ends that an earlier process has saved. They concern only the readings from before this one.

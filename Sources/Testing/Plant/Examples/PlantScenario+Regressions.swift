@@ -2,7 +2,34 @@
 
 extension PlantScenario {
     /// Each is what remains of a random history that has found a fault.
-    static let regressions = [staleReport, returningBoard, addedControl, revivedRun, failedSummary, movedFault]
+    static let regressions = [
+        staleReport, returningBoard, addedControl, revivedRun, failedSummary, movedFault, formerLoad,
+    ]
+
+    /// A board starts without the time. Its own last reading has the load, and its copy of a later one has not.
+    package static var formerLoad: PlantScenario {
+        var scenario = PlantScenario("former-load", boards: 2)
+        scenario.wait(5)
+        scenario.during(.board(1, .powerCut)) { $0.wait(18) }
+        scenario.wait(61)
+        scenario.during(.noNetwork) { scenario in
+            scenario.wait(34)
+            scenario.add(.load(isOn: true))
+            scenario.wait(36)
+        }
+        scenario.wait(36)
+        scenario.add(.load(isOn: false))
+        scenario.wait(48)
+        for board in 0..<scenario.boards {
+            scenario.add(.begin(.board(board, .powerCut)), .begin(.board(board, .noClock)))
+            scenario.wait(5)
+            scenario.add(.end(.board(board, .powerCut)))
+        }
+        scenario.wait(11)
+        scenario.add(.end(.board(0, .noClock)))
+        scenario.wait(41)
+        return scenario
+    }
 
     /// A board is deaf while its peer ends a run. The next run needs all of its time.
     package static var revivedRun: PlantScenario {
