@@ -61,6 +61,9 @@ on north 'cat /root/good.toml >/etc/covey/covey.toml && systemctl reload covey'
 # A key in a home folder, which the service cannot read there.
 on north 'covey key generate /root/cluster.key && chown nobody /root/cluster.key && chmod 640 /root/cluster.key' >/dev/null
 typed north 'covey init --yes --wait 1 --cluster-key cluster.key --seed 10.80.0.2:8472 --gpio door=DOOR'
+on north 'pull up'
+eventually 10 door_is north true
+on north 'pull down'
 eventually 10 door_is north false
 
 host=10.80.0.50
