@@ -18,7 +18,7 @@ extension RuleEngine {
             let alarmsBefore = step.index.alarms.map(\.entry.id)
             merge(state, of: peer, &step)
             exchange.receivedState(from: peer, wantsAnswer: wantsAnswer, sentAt: sentAt)
-            exchange.setAdjustments(state.adjustmentDigest, of: peer)
+            exchange.receivedDigest(state.adjustmentDigest, from: peer)
             step.awaitsPeer = exchange.isWaiting
             // A peer that returns may bring an alarm that is over. That must not switch a relay.
             if step.index.alarms.map(\.entry.id) != alarmsBefore { alarms.tick(values, &step) }

@@ -209,7 +209,7 @@ package struct RuleEngine: Sendable {
         interests.setRules(new)
         questions.noteNewRules()
         values.firstValuesDueAt = (startedAt ?? step.now) + (new.isInCrashLoop ? .zero : RuleTiming.answerTime)
-        exchange.expectAdjustments(new.adjustmentDigest, until: values.firstValuesDueAt)
+        exchange.setOwnDigest(new.adjustmentDigest, waitingUntil: values.firstValuesDueAt)
         values.isSite = new.isSite
         values.traits = { new.traits(of: $0) }
         let ring = includingSiblings(ring, new)

@@ -16,7 +16,7 @@ struct StateExchange: Sendable {
         /// `true` if it gets the current values with the next state.
         var needsValues = true
         /// The digest in its last state.
-        var adjustments: UInt64?
+        var adjustmentDigest: UInt64?
     }
 
     /// Relates the clock of a peer's process to this gateway's.
@@ -44,7 +44,7 @@ struct StateExchange: Sendable {
     /// has other adjustments, as somebody may have changed a limit while this gateway was off.
     var isWaiting: Bool {
         peers.contains { peer in
-            let differs: Bool = peer.adjustments.map { $0 != adjustments.digest } ?? false
+            let differs: Bool = peer.adjustmentDigest.map { $0 != adjustments.digest } ?? false
             return peer.awaitedUntil != nil || differs && lastStep < adjustments.dueAt
         }
     }
@@ -69,10 +69,10 @@ struct StateExchange: Sendable {
         }
     }
 
-    mutating func expectAdjustments(_ digest: UInt64, until dueAt: Duration) { adjustments = (digest, dueAt) }
+    mutating func setOwnDigest(_ digest: UInt64, waitingUntil dueAt: Duration) { adjustments = (digest, dueAt) }
 
-    mutating func setAdjustments(_ digest: UInt64, of name: String) {
-        if let index = peers.firstIndex(where: { $0.name == name }) { peers[index].adjustments = digest }
+    mutating func receivedDigest(_ digest: UInt64, from name: String) {
+        if let index = peers.firstIndex(where: { $0.name == name }) { peers[index].adjustmentDigest = digest }
     }
 
     mutating func markChanged() { schedule.markChanged() }

@@ -27,7 +27,7 @@ struct DeviceWatch: Sendable {
     func run() async throws {
         async let _ = watchSilence()
         async let _ = watchSenders()
-        async let _ = followEndsOfPeers()
+        async let _ = exchangeEnds()
         while let ends = try await valueEnds.next(upTo: .max) {
             await record(ends)
             try await clock.sleep(for: Self.pause)
@@ -79,23 +79,24 @@ struct DeviceWatch: Sendable {
         if let saved { store.apply([.put(.identity, key: "senders", value: saved)]) }
     }
 
-    private func followEndsOfPeers() async {
+    private func exchangeEnds() async {
         let changes = Changes(of: [context.core.gossipChanges], pause: Self.pause, clock: clock)
         var known: Set<ValueEnd> = []
         var saved: [ValueEnd] = SavedValueEnds(store: store).all
         while await changes.next() {
-            await announce(&saved)
+            await publishSavedEnds(&saved)
             await passOnEndsOfPeers(&known)
         }
     }
 
-    /// Gives peers the ends from before the start, as one that has joined later would take those values for sound. An
-    /// end stays in `saved` while the clock could put new readings before it.
-    private func announce(_ saved: inout [ValueEnd]) async {
+    /// Publishes the ends from before the start, because a peer that joins later would otherwise use those values. An
+    /// end stays in `saved` while a wrong clock could put new readings before it.
+    private func publishSavedEnds(_ saved: inout [ValueEnd]) async {
         let now: Timestamp = clock.timestamp
-        let due: [ValueEnd] = saved.filter { now.isTrusted || $0.timestamp.boot == now.boot }
-        guard !due.isEmpty else { return }
-        saved.removeAll { now.isTrusted || $0.timestamp.boot == now.boot }
+        let firstDue: Int = saved.partition { now.isTrusted || $0.timestamp.boot == now.boot }
+        guard firstDue < saved.count else { return }
+        let due: [ValueEnd] = Array(saved[firstDue...])
+        saved.removeLast(due.count)
         await context.core.handle(.valuesEnded(due))
     }
 
