@@ -35,6 +35,7 @@ class Result:
     job: Job
     failed: int
     times: Times
+    last_line: str
 
 
 def count_failures(job, exit_code, lines):
@@ -59,7 +60,7 @@ def run(job, expected, logs):
     process.returncode = os.waitstatus_to_exitcode(status)
     lines = log.read_text(encoding="utf-8", errors="replace").splitlines()
     times = Times(time.monotonic() - start, usage.ru_utime + usage.ru_stime)
-    result = Result(job, count_failures(job, process.returncode, lines), times)
+    result = Result(job, count_failures(job, process.returncode, lines), times, "".join(lines[-1:]))
     if result.failed:
         # The last line names the test that was running when a trap or the limit ended the process.
         ending = [line for line in lines[:-1] if not line.startswith(("◇", "✔"))][-60:] + lines[-1:]
@@ -104,7 +105,7 @@ def report(results, logs):
         print(f"{result.times.seconds:5.0f} s {result.times.processor_seconds:5.0f} s  {result.job.name}")
     failed = sum(result.failed for result in results)
     if failed:
-        print("\nFailed:", *(result.job.name for result in results if result.failed))
+        print("\nFailed:", *(f"{result.job.name}: {result.last_line[:300]}" for result in results if result.failed), sep="\n  ")
     print(f"\n{sum(len(result.job.tests) for result in results) - failed} passed, {failed} failed")
     return 1 if failed or not results else 0
 
