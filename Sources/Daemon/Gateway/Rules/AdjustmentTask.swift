@@ -36,14 +36,13 @@ struct AdjustmentTask: Sendable {
     private func followEdits() async {
         let changes: Changes = site.surroundings.configurationChanges()
         while await changes.next() {
-            let configuration: GatewayConfiguration = live.current
             for (key, adjustment) in Self.read((try? await bucket.entries()) ?? []) {
-                guard let rule: any AdjustableRule = configuration.monitoring.rule(withKey: key) else { continue }
+                // The rule is read second, so that a reload in between cannot pair the newest file with an older rule.
+                let hasLaterFile: Bool = hasNewestFile(of: key, since: adjustment.time)
+                guard let rule: any AdjustableRule = live.current.monitoring.rule(withKey: key) else { continue }
                 if !adjustment.endsWithEdit {
                     try? await bucket.set(key, to: adjustment.adopting(rule).json)
-                } else if case let rest = adjustment.withoutEdited(in: rule), rest != adjustment,
-                    hasNewestFile(of: key, since: adjustment.time)
-                {
+                } else if case let rest = adjustment.withoutEdited(in: rule), rest != adjustment, hasLaterFile {
                     try? await bucket.set(key, to: rest?.json)
                     site.surroundings.context.logger.notice("an edit has replaced an adjusted value of \(key)")
                 }

@@ -1,4 +1,5 @@
 import Environment
+import Rules
 import Synchronization
 
 /// The token of `covey web --setup`. It lives only in this gateway's memory, and a new one replaces it.
@@ -8,8 +9,8 @@ final class SetupLink: Sendable {
         let text: [UInt8]
         let files: [String: [UInt8]]
         let version: String
-        /// The adjustment that this change has written into the file.
-        let adjustment: (key: String, json: String)?
+        /// The adjustment that this change has written into the file, with the rule as the earlier file has it.
+        let adjusted: (key: String, rule: any AdjustableRule, adjustment: Adjustment)?
     }
 
     private struct Grant {

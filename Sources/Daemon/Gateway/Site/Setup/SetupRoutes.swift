@@ -66,8 +66,12 @@ struct SetupRoutes: Sendable {
         try request.parameters.finish()
         guard let undo: SetupLink.Undo = link.undo else { throw APIError(.conflict, "there is nothing to undo") }
         guard undo.version == newestVersion else { throw Self.outdated }
-        // It applies only with the earlier file, so no relay sees that file's own limits in between.
-        if let (key, json) = undo.adjustment { try await context.buckets.adjustments.set(key, to: json) }
+        // It applies only with the earlier file, so no relay sees that file's own limits in between. With its former
+        // time, the present file would count as a later edit, and end it.
+        if let (key, rule, former) = undo.adjusted {
+            let restored = Adjustment(former.values, of: rule, by: former.author, at: context.clock.timestamp.wall)
+            try await context.buckets.adjustments.set(key, to: restored.json)
+        }
         do {
             _ = try await apply(undo.text, files: undo.files, basedOn: undo.version) { _ in nil }
         } catch let refusal as SetupRefusal {
@@ -123,7 +127,10 @@ struct SetupRoutes: Sendable {
         let before: Base = try await base()
         guard before.version == version ?? "" else { throw Self.outdated }
         var text: SetupText = before.text
-        let adjustment: Adjustment? = context.live.adjustments[Self.key(of: entry)]
+        let key: String = Self.key(of: entry)
+        let adjusted = context.configuration.monitoring.rule(withKey: key).flatMap { rule in
+            context.live.adjustments[key].map { (key: key, rule: rule, adjustment: $0) }
+        }
         do {
             guard !context.configuration.guardedEntries.contains(entry) else { throw SetupRefusal(Self.guarded) }
             try edit(&text)
@@ -136,7 +143,7 @@ struct SetupRoutes: Sendable {
             if let made {
                 link.undo = SetupLink.Undo(
                     text: Array(before.text.text.utf8), files: before.files, version: made,
-                    adjustment: adjustment.map { (Self.key(of: entry), $0.json) })
+                    adjusted: adjusted)
             }
         } catch let refusal as SetupRefusal {
             let error = ErrorDocument {
@@ -146,9 +153,7 @@ struct SetupRoutes: Sendable {
             return .json(error, status: 422)
         }
         // The form has shown the adjusted values, so the file has all that is wanted now.
-        if context.live.adjustments[Self.key(of: entry)] != nil {
-            try await context.buckets.adjustments.set(Self.key(of: entry), to: nil)
-        }
+        if context.live.adjustments[key] != nil { try await context.buckets.adjustments.set(key, to: nil) }
         context.logger.notice("the set-up has changed \(entry)")
         var answer: SetupDocument = await document(of: try await base())
         answer.notes = context.configuration.siteNotes.filter { text.key(atLine: $0.line, of: entry) != nil }.map(
