@@ -52,8 +52,8 @@ CONTENTS = {
     "state/(retired).*": ["retired"],
     "state/(web).*": ["web", "phones"],
     "state/(windows).*": ["windows"],
-    "state/claims.db": ["gate"],
-    "state/commands.*": ["bell"],
+    "state/claims.db": ["gate", "bell"],
+    "state/commands.*": [],
     **{f"state/{bucket}.*": [bucket] for bucket in board_view.BUCKETS},
 }
 
