@@ -169,13 +169,11 @@ struct EvictionTask {
         guard !evicted.isEmpty else { return }
         context.evictedDevices.insert(evicted, at: context.clock.now)
         let topics = LocalTopics(names: context.names, publishers: context.publishers)
-        let links: [PublishLink] = topics.links
-        for series in entries.map(\.stored.reading.series) {
-            // The name of the topic depends on the directory, which still has the device.
-            let topic: String = topics.topic(of: series, isOfSite: context.names.isOfSite(series.device))
-            for link in links { link.offerLatest(topic: link.topicRoot + topic, payload: []) }
-            context.directory.retainedMemory.setValue(nil, of: series)
+        // The names of the topics depend on the directory, which still has the devices.
+        let deletions: [(series: Series, topic: String)] = entries.map(\.stored.reading.series).map {
+            ($0, topics.topic(of: $0, isOfSite: context.names.isOfSite($0.device)))
         }
+        for (series, _) in deletions { context.directory.retainedMemory.setValue(nil, of: series) }
         for device in evicted.sorted() {
             roster.remove(device)
             context.directory.layouts.setLayouts(nil, of: device)
@@ -188,6 +186,13 @@ struct EvictionTask {
         }
         roster.senders.forget(evicted)
         await context.core.handle(.devicesEvicted(evicted, owner: nil))
+        // Until now, the core could have published these values again. A device that has returned keeps its topics.
+        await context.core.read { core in
+            let links: [PublishLink] = topics.links
+            for (series, topic) in deletions where core.latest.reading(of: series) == nil {
+                for link in links { link.offerLatest(topic: link.topicRoot + topic, payload: []) }
+            }
+        }
         quietSeries.forget(entries)
     }
 }
