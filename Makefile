@@ -265,7 +265,7 @@ test-upgrade: lab-python
 	    Tests/Scripts/Tools/$$script.py "$(TESTED)/covey" $(BUILD)/earlier/usr/bin/covey || exit 1; done
 
 # The plant with real programs, all DRILLS at the same time. The random ones take MINUTES, and PROGRAM may be a released version.
-# DRILLS=whole-site takes an hour, and begins with the package EARLIER.
+# They run in real time, so the machine must be idle. DRILLS=whole-site takes an hour, and begins with the package EARLIER.
 drill: lab-python
 	@COVEY_TARGETS=SiteProcessTests $(COMPILE_TESTS)
 	$(SUDO) rm -rf $(BUILD)/drill-logs $(BUILD)/drill-earlier
