@@ -186,7 +186,7 @@ struct EvictionTask {
         }
         roster.senders.forget(evicted)
         await context.core.handle(.devicesEvicted(evicted, owner: nil))
-        // Until now, the core could have published these values again. A device that has returned keeps its topics.
+        // A new connection publishes all values of the core, so this comes last. A returned device keeps its topics.
         await context.core.read { core in
             let links: [PublishLink] = topics.links
             for (series, topic) in deletions where core.latest.reading(of: series) == nil {
