@@ -85,5 +85,11 @@ struct SeedTests {
         expectPass(10_911_014, options)
     }
 
+    @Test func `boards with scattered copies wait for their receipts after a long outage`() {
+        var options = RunOptions()
+        options.only = FaultSet([.datagramDuplication, .rejectNew, .slowUplink])
+        expectPass(1116, options)
+    }
+
     @Test func `a gateway that was away counts all that a lost board has evicted`() { expectPass(9_120_214) }
 }

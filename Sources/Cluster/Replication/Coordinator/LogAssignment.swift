@@ -60,8 +60,8 @@ struct LogAssignment: Sendable {
     /// Sorted by node. Contains this gateway if it published a claim before its start.
     var peers: [PeerUploads] = []
 
-    /// Time since which there are readings to upload; `nil` if there are none.
-    var pendingSince: MonotonicInstant?
+    /// Kept only for the logs of peers.
+    var wait: PendingWait = PendingWait()
     /// `true` between the directives to start and to stop the upload.
     var isStarted = false
     /// Set while the upload is limited to the readings below, which no gateway of higher rank holds.

@@ -16,9 +16,9 @@ import Model
 /// | any other | is no candidate | stops |
 /// | uploads | a live gateway of higher rank uploads, with a heartbeat in the last 5 s | stops |
 /// | does not upload | any live gateway uploads, with a heartbeat in the last 5 s | waits |
-/// | - | peers claim that all pending readings were uploaded | waits for the receipts, a minute at most |
-/// | is the first candidate | readings are pending for 1 s | starts |
-/// | ranks r below the first | readings are pending for 5·(r + d) + 1 s, without a heartbeat in this time | starts |
+/// | - | peers claim that all pending readings were uploaded | waits for the receipts, a minute from that claim |
+/// | is the first candidate | unclaimed readings are pending for 1 s | starts |
+/// | ranks r below the first | the same for 5·(r + d) + 1 s, without a heartbeat in this time | starts |
 ///
 /// A log's own gateway uploads for as long as readings flow. So a gateway that would wait still uploads the undelivered
 /// readings that the live gateways of higher rank have evicted.
@@ -48,10 +48,9 @@ extension UploadCoordinator {
     ) {
         let key = assignments[slot].key
         let isPending = logs[key.log].map { !assignments[slot].completed.contains($0.holds) } ?? false
-        if !isPending {
-            assignments[slot].pendingSince = nil
-        } else if assignments[slot].pendingSince == nil {
-            assignments[slot].pendingSince = now
+        if key.log.node != node {
+            let pending = isPending ? pending(slot) : OffsetRanges()
+            assignments[slot].wait.update(pending: pending, isClaimed: isWhollyClaimed(pending, slot), now: now)
         }
         guard let status = ownSinks[key.sink] else { return stop(slot, &out) }
         if key.log.node == node {
@@ -136,7 +135,7 @@ extension UploadCoordinator {
 
     /// The time from which this gateway may upload a peer's log.
     private func takeoverTime(_ slot: Int, _ peers: [RankedPeer], now: MonotonicInstant) -> MonotonicInstant {
-        let pendingSince = assignments[slot].pendingSince ?? now
+        let pendingSince = assignments[slot].wait.since ?? now
         var at = max(earliestTakeover(now), pendingSince.advanced(by: settings.grace))
         // The log's own gateway may get the same new sink a moment later.
         if let added = addedAt[assignments[slot].key.sink] { at = max(at, added.advanced(by: settings.startupWait)) }
@@ -152,7 +151,7 @@ extension UploadCoordinator {
             let delay = settings.rankWait * effectiveRank + settings.grace
             at = max(at, max(since, pendingSince).advanced(by: delay))
         }
-        if isWhollyClaimed(slot) { at = max(at, pendingSince.advanced(by: settings.proofTimeout)) }
+        if assignments[slot].wait.isForReceipts { at = max(at, pendingSince.advanced(by: settings.proofTimeout)) }
         return at
     }
 
@@ -163,8 +162,8 @@ extension UploadCoordinator {
 
     /// `true` if the claims of known peers, alive or dead, cover all pending readings, so that only receipts are
     /// missing.
-    private func isWhollyClaimed(_ slot: Int) -> Bool {
-        var pending = pending(slot)
+    private func isWhollyClaimed(_ readings: OffsetRanges, _ slot: Int) -> Bool {
+        var pending = readings
         for peer in assignments[slot].peers where peer.wrongReceipts.isEmpty {
             if pending.isEmpty { break }
             pending.subtract(peer.ranges)
