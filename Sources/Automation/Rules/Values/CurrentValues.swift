@@ -86,6 +86,8 @@ struct CurrentValues: Sendable {
             } else if observation.time >= dated?.time ?? observation.time {
                 if observation.isUsable {
                     lastUsable = nil
+                    // It must not return as the last value when this one has ended.
+                    if let stored = undated, stored.origin == .ring, stored.time < observation.time { undated = nil }
                 } else if let current, current.isUsable {
                     lastUsable = current
                 }
@@ -195,9 +197,16 @@ struct CurrentValues: Sendable {
         for (old, new) in replacements where self[old].count == 1 { inherited[new] = self[old][0].current }
     }
 
-    /// Sets the last value before the start or a loss.
+    /// Sets the last value before the start or a loss, unless a later one is known. A peer that has just returned may
+    /// offer the last one of its ring.
     mutating func keep(_ value: Observation) {
-        change(value.source) { if $0.current?.isUsable != true { $0.lastUsable = value.isUsable ? value : nil } }
+        change(value.source) { entry in
+            guard entry.current?.isUsable != true else { return }
+            if value.isUsable, let last: Observation = entry.lastUsable, value.time + Self.tolerance < last.time {
+                return
+            }
+            entry.lastUsable = value.isUsable ? value : nil
+        }
     }
 
     /// Forgets the last value before the start, unless the series has had anything since.
