@@ -30,6 +30,36 @@ import Testing
         #expect(PlantHistory.run(scenario, seed: 13_500_070).faults == [])
     }
 
+    @Test func `a board that returns while a sensor is offline does not end its alarm with an old reading`() {
+        var scenario = PlantScenario("outdated-return", boards: 3)
+        scenario.hasSite = false
+        scenario.relayDelay = 1000
+        scenario.startTime = 64486
+        scenario.yard = .withoutSleeps
+        scenario.wait(44)
+        scenario.add(.begin(.noUplink))
+        scenario.add(.set(.named("bed-2"), -3.0))
+        scenario.wait(214)
+        scenario.add(.set(.named("bed-6"), -3.0))
+        scenario.wait(10)
+        scenario.add(.end(.noUplink))
+        scenario.wait(34)
+        scenario.add(.load(isOn: true))
+        scenario.add(.set(.named("inverter/hot"), 1.0))
+        scenario.wait(9)
+        scenario.add(.begin(.board(0, .stopped)))
+        scenario.wait(40)
+        scenario.add(.set(.named("bed-2"), 10.0))
+        scenario.wait(52)
+        scenario.add(.end(.board(0, .stopped)))
+        scenario.wait(71)
+        #expect(PlantHistory.run(scenario, seed: 364).faults == [])
+    }
+
+    @Test func `the end of one fault of a pump does not hide another that the message repeats`() {
+        #expect(PlantHistory.run(PlantHistory.scenario(seed: 722), seed: 722).faults == [])
+    }
+
     @Test func `a relay that returns switched off is not taken for stuck`() {
         var scenario = PlantScenario("returning-heater", boards: 4)
         scenario.wait(302)

@@ -30,7 +30,8 @@ struct FailureCheck: Sendable {
 
     mutating func notified(_ message: MessageParts, in plant: Plant) {
         let names: [String] = [device, "new-" + device]
-        if names.contains(where: { MessageParts.names($0, in: message.ends) }) { isNotified = false }
+        let isStillWrong: Bool = names.contains { MessageParts.names($0, in: message.lasting) }
+        if !isStillWrong, names.contains(where: { MessageParts.names($0, in: message.ends) }) { isNotified = false }
         guard message.news.contains("FAULT: ") || message.news.contains(" silent") else { return }
         if names.contains(where: { MessageParts.names($0, in: message.news) }) { isNotified = true }
         if message.countsFaults, plant.faults.contains(fault) { isNotified = true }
