@@ -91,5 +91,14 @@ struct SeedTests {
         expectPass(1116, options)
     }
 
+    @Test func `peers keep and upload the end of a log that a lying card has lost`() {
+        var options = RunOptions()
+        options.only = FaultSet([
+            .crash, .powerCut, .gracefulStop, .failedWrite, .lyingSync, .bitRot, .wipedDisk, .sharedBroker,
+            .routeChange, .stamps,
+        ])
+        expectPass(13_900_386, options)
+    }
+
     @Test func `a gateway that was away counts all that a lost board has evicted`() { expectPass(9_120_214) }
 }

@@ -41,6 +41,8 @@ struct DiskHistory {
     var wasMemoryOnly = false
     /// A reload has brought back a sink of an earlier run, whose completed readings then have no stream.
     var hasAccountBegunAnew = false
+    /// The ring had no room for further small records.
+    var wasOutOfRecords: Bool = false
 
     var isUnreliable: Bool { isRotten || wasRolledBack }
 }

@@ -131,20 +131,25 @@ extension World {
         let horizons = present.map { (gateway: $0, horizon: backfillHorizon(of: $0)) }
         for book in reference.logs {
             // Of logs that it wrote itself, a ring restores only damaged readings. An old image may have made them
-            // shorter.
-            let writers = present.filter { $0.history.wasRolledBack && $0.ownLogs.contains(book.log) }
+            // shorter, and so may a card that has lied about its last syncs.
+            let writers = present.filter { $0.history.isUnreliable && $0.ownLogs.contains(book.log) }
             for (offset, fate) in book.readings.enumerated() {
                 guard let fate, fate.disks != 0, fate.disks.nonzeroBitCount < wanted, !isAtRequiredSinks(fate) else {
                     continue
                 }
                 let full = horizons.reduce(0) { fate.storedAt <= $1.horizon ? $0 | $1.gateway.bit : $0 }
-                let excused = writers.reduce(full | fate.evictedFrom) { $0 | $1.bit } & ~fate.disks
+                let shortened = writers.filter { $0.history.wasRolledBack || hasEnded(book.log, by: offset, at: $0) }
+                let excused = shortened.reduce(full | fate.evictedFrom) { $0 | $1.bit } & ~fate.disks
                 if fate.disks.nonzeroBitCount < wanted - excused.nonzeroBitCount {
                     return Key(book.log, UInt64(offset))
                 }
             }
         }
         return nil
+    }
+
+    private func hasEnded(_ log: LogID, by offset: Int, at gateway: SimulatedGateway) -> Bool {
+        gateway.process?.core.ring.logs.contains { $0.log == log && $0.end.rawValue <= offset } ?? false
     }
 
     func checkCopied() {

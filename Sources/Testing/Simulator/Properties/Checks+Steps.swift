@@ -60,11 +60,27 @@ extension World {
             checkStreams(index, gateway, core)
         }
         guard !gateway.history.wasMemoryOnly, !gateway.history.isUnreliable else { return }
-        for device in core.ledger.devices {
+        for device in Set(core.ledger.devices).union(gateway.storedByDevice.keys).sorted() {
             let durable = gateway.storedByDevice[device] ?? 0
-            if core.ledger[device].stored != durable {
-                fail(.countsBalance, gateway, "\(device): \(core.ledger[device].stored) stored, \(durable) durable")
+            guard core.ledger[device].stored != durable else { continue }
+            if isOutOfRecords(core.ring) { gateway.history.wasOutOfRecords = true }
+            // Without room for the record of a stream, a start knows only the sum.
+            if gateway.history.wasOutOfRecords, core.ledger.total.stored == gateway.storedByDevice.values.reduce(0, +) {
+                return
             }
+            fail(.countsBalance, gateway, "\(device): \(core.ledger[device].stored) stored, \(durable) durable")
+        }
+    }
+
+    /// `true` if the ring would refuse the record of a further stream. Large sites reach that with the small segments
+    /// of a simulated ring.
+    private func isOutOfRecords(_ ring: RingLog) -> Bool {
+        var copy: RingLog = ring
+        do {
+            try copy.put(StateKey(.max, "a further device"), [UInt8](repeating: 1, count: 32))
+            return false
+        } catch {
+            return error == .tooManyStates
         }
     }
 
