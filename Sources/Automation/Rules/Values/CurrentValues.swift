@@ -86,7 +86,7 @@ struct CurrentValues: Sendable {
             } else if observation.time >= dated?.time ?? observation.time {
                 if observation.isUsable {
                     lastUsable = nil
-                    // It must not return as the last value when this one has ended.
+                    // Otherwise the value from before the start could return when the sensor goes offline.
                     if let stored = undated, stored.origin == .ring, stored.time < observation.time { undated = nil }
                 } else if let current, current.isUsable {
                     lastUsable = current

@@ -61,7 +61,7 @@ struct LogAssignment: Sendable {
     var peers: [PeerUploads] = []
 
     /// Kept only for the logs of peers.
-    var wait: PendingWait = PendingWait()
+    var takeoverTimer = TakeoverTimer()
     /// `true` between the directives to start and to stop the upload.
     var isStarted = false
     /// Set while the upload is limited to the readings below, which no gateway of higher rank holds.

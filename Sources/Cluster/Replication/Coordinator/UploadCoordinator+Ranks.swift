@@ -50,7 +50,8 @@ extension UploadCoordinator {
         let isPending = logs[key.log].map { !assignments[slot].completed.contains($0.holds) } ?? false
         if key.log.node != node {
             let pending = isPending ? pending(slot) : OffsetRanges()
-            assignments[slot].wait.update(pending: pending, isClaimed: isWhollyClaimed(pending, slot), now: now)
+            assignments[slot].takeoverTimer.update(
+                pending: pending, isClaimed: isWhollyClaimed(pending, slot), now: now)
         }
         guard let status = ownSinks[key.sink] else { return stop(slot, &out) }
         if key.log.node == node {
@@ -135,7 +136,7 @@ extension UploadCoordinator {
 
     /// The time from which this gateway may upload a peer's log.
     private func takeoverTime(_ slot: Int, _ peers: [RankedPeer], now: MonotonicInstant) -> MonotonicInstant {
-        let pendingSince = assignments[slot].wait.since ?? now
+        let pendingSince = assignments[slot].takeoverTimer.since ?? now
         var at = max(earliestTakeover(now), pendingSince.advanced(by: settings.grace))
         // The log's own gateway may get the same new sink a moment later.
         if let added = addedAt[assignments[slot].key.sink] { at = max(at, added.advanced(by: settings.startupWait)) }
@@ -151,7 +152,9 @@ extension UploadCoordinator {
             let delay = settings.rankWait * effectiveRank + settings.grace
             at = max(at, max(since, pendingSince).advanced(by: delay))
         }
-        if assignments[slot].wait.isForReceipts { at = max(at, pendingSince.advanced(by: settings.proofTimeout)) }
+        if assignments[slot].takeoverTimer.isAwaitingReceipts {
+            at = max(at, pendingSince.advanced(by: settings.proofTimeout))
+        }
         return at
     }
 

@@ -42,7 +42,7 @@ struct DiskHistory {
     /// A reload has brought back a sink of an earlier run, whose completed readings then have no stream.
     var hasAccountBegunAnew = false
     /// The ring had no room for further small records.
-    var wasOutOfRecords: Bool = false
+    var wasRecordTableFull: Bool = false
 
     var isUnreliable: Bool { isRotten || wasRolledBack }
 }

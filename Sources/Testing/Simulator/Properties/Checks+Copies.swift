@@ -138,7 +138,7 @@ extension World {
                     continue
                 }
                 let full = horizons.reduce(0) { fate.storedAt <= $1.horizon ? $0 | $1.gateway.bit : $0 }
-                let shortened = writers.filter { $0.history.wasRolledBack || hasEnded(book.log, by: offset, at: $0) }
+                let shortened = writers.filter { $0.history.wasRolledBack || isPastEnd(offset, of: book.log, at: $0) }
                 let excused = shortened.reduce(full | fate.evictedFrom) { $0 | $1.bit } & ~fate.disks
                 if fate.disks.nonzeroBitCount < wanted - excused.nonzeroBitCount {
                     return Key(book.log, UInt64(offset))
@@ -148,7 +148,7 @@ extension World {
         return nil
     }
 
-    private func hasEnded(_ log: LogID, by offset: Int, at gateway: SimulatedGateway) -> Bool {
+    private func isPastEnd(_ offset: Int, of log: LogID, at gateway: SimulatedGateway) -> Bool {
         gateway.process?.core.ring.logs.contains { $0.log == log && $0.end.rawValue <= offset } ?? false
     }
 

@@ -63,9 +63,11 @@ extension World {
         for device in Set(core.ledger.devices).union(gateway.storedByDevice.keys).sorted() {
             let durable = gateway.storedByDevice[device] ?? 0
             guard core.ledger[device].stored != durable else { continue }
-            if isOutOfRecords(core.ring) { gateway.history.wasOutOfRecords = true }
+            if isRecordTableFull(core.ring) { gateway.history.wasRecordTableFull = true }
             // Without room for the record of a stream, a start knows only the sum.
-            if gateway.history.wasOutOfRecords, core.ledger.total.stored == gateway.storedByDevice.values.reduce(0, +) {
+            if gateway.history.wasRecordTableFull,
+                core.ledger.total.stored == gateway.storedByDevice.values.reduce(0, +)
+            {
                 return
             }
             fail(.countsBalance, gateway, "\(device): \(core.ledger[device].stored) stored, \(durable) durable")
@@ -74,7 +76,7 @@ extension World {
 
     /// `true` if the ring would refuse the record of a further stream. Large sites reach that with the small segments
     /// of a simulated ring.
-    private func isOutOfRecords(_ ring: RingLog) -> Bool {
+    private func isRecordTableFull(_ ring: RingLog) -> Bool {
         var copy: RingLog = ring
         do {
             try copy.put(StateKey(.max, "a further device"), [UInt8](repeating: 1, count: 32))

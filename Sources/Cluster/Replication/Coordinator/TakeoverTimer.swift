@@ -3,7 +3,7 @@ import Model
 
 /// What the pending readings of a peer's log wait for, and since when: for an upload, or for the receipts of an upload
 /// that peers claim. The two times are separate, as the time of an outage must not count as a wait for receipts.
-struct PendingWait: Sendable {
+struct TakeoverTimer: Sendable {
     /// Time since which some readings are in no peer's claim; `nil` if all are.
     private var unclaimedSince: MonotonicInstant?
     /// Time at which claims covered all readings, which were those below `end`. It holds until none of these is
@@ -14,11 +14,11 @@ struct PendingWait: Sendable {
     var since: MonotonicInstant? { unclaimedSince ?? claimed?.since }
 
     /// `true` if only receipts are missing.
-    var isForReceipts: Bool { unclaimedSince == nil && claimed != nil }
+    var isAwaitingReceipts: Bool { unclaimedSince == nil && claimed != nil }
 
     /// `isClaimed`: the claims of peers cover all of `pending`.
     mutating func update(pending: OffsetRanges, isClaimed: Bool, now: MonotonicInstant) {
-        guard let first = pending.ranges.first?.lowerBound else { return self = PendingWait() }
+        guard let first = pending.ranges.first?.lowerBound else { return self = TakeoverTimer() }
         if let end = claimed?.end, first >= end { claimed = nil }
         unclaimedSince = isClaimed ? nil : unclaimedSince ?? now
         if isClaimed, claimed == nil { claimed = (now, pending.end) }
