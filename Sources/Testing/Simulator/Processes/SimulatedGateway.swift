@@ -35,6 +35,8 @@ enum ProcessEvent {
 struct DiskHistory {
     /// Durable data may be damaged without an error: by bit rot, a misdirected write or a lying sync.
     var isRotten = false
+    /// A power cut may have lost the end of a log that was reported as durable.
+    var hasIgnoredSyncs: Bool = false
     /// The disk was replaced by an old image, a blank card or a clone.
     var wasRolledBack = false
     /// Readings were uploaded from memory without being on the disk.

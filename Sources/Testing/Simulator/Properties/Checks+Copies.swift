@@ -132,7 +132,9 @@ extension World {
         for book in reference.logs {
             // Of logs that it wrote itself, a ring restores only damaged readings. An old image may have made them
             // shorter, and so may a card that has lied about its last syncs.
-            let writers = present.filter { $0.history.isUnreliable && $0.ownLogs.contains(book.log) }
+            let writers = present.filter {
+                ($0.history.wasRolledBack || $0.history.hasIgnoredSyncs) && $0.ownLogs.contains(book.log)
+            }
             for (offset, fate) in book.readings.enumerated() {
                 guard let fate, fate.disks != 0, fate.disks.nonzeroBitCount < wanted, !isAtRequiredSinks(fate) else {
                     continue

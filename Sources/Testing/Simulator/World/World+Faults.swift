@@ -125,6 +125,7 @@ extension World {
         let size = Int64(gateway.disk.size)
         switch kind {
         case .lyingSync:
+            gateway.history.hasIgnoredSyncs = true
             gateway.disk.setIgnoresSyncs(true)
             schedule(streams.disk.draw(1, 10) * SimulatedTime.second, .faultEnd(.disk(gateway.index)))
         case .bitRot:
