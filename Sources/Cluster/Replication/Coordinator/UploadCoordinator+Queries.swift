@@ -66,9 +66,11 @@ extension UploadCoordinator {
         slots[UploadKey(sink: sink, log: log)].map { assignments[$0].refused } ?? OffsetRanges()
     }
 
-    /// `true` if this gateway uploads only the readings of the log that gateways of higher rank have evicted.
-    package func isLimited(_ sink: SinkID, _ log: LogName) -> Bool {
-        slots[UploadKey(sink: sink, log: log)].map { assignments[$0].limit != nil } ?? false
+    /// The pending readings to which this gateway limits its upload, as gateways of higher rank have evicted them;
+    /// `nil` if it has no limit.
+    package func limitedRanges(_ sink: SinkID, _ log: LogName) -> OffsetRanges? {
+        guard let slot = slots[UploadKey(sink: sink, log: log)], let limit = assignments[slot].limit else { return nil }
+        return pending(slot).intersection(.zero..<limit)
     }
 
     /// `true` while the claims of this gateway say that it uploads the log to the sink.

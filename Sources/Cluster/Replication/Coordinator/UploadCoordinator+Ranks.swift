@@ -184,7 +184,7 @@ extension UploadCoordinator {
     }
 
     /// Readings that are held here and need an upload.
-    private func pending(_ slot: Int) -> OffsetRanges {
+    func pending(_ slot: Int) -> OffsetRanges {
         (logs[assignments[slot].key.log]?.holds ?? OffsetRanges()).subtracting(assignments[slot].completed)
     }
 

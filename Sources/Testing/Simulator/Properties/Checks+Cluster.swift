@@ -120,28 +120,42 @@ extension World {
         ClusterSpace.holdings, ClusterSpace.uploads, ClusterSpace.sinks, ClusterSpace.anchors, ClusterSpace.health,
     ]
 
-    /// A log that several gateways upload to one sink; `nil` if there is none. One of them may upload the readings that
-    /// the other has evicted, as the sink would never get those otherwise.
+    /// A log that several gateways upload to one sink; `nil` if there is none. Beside one that uploads all it has, others
+    /// may upload readings that it has evicted, as the sink would never get those otherwise. But no two of them may
+    /// upload the same.
     private var contestedUpload: String? {
         for sink in sinks.indices {
             for book in reference.logs {
-                for isLimited in [false, true] {
-                    let working = gateways.filter { uploads(book.log, to: sink, isLimited: isLimited, $0) }
-                    if working.count > 1 { return "\(book.log) to sink \(sink) by \(working.map(\.index))" }
+                let uploads: [Upload] = gateways.compactMap { upload(of: book.log, to: sink, by: $0) }
+                for (place, one) in uploads.enumerated() {
+                    guard let other = uploads[(place + 1)...].first(where: one.competes) else { continue }
+                    return "\(book.log) to sink \(sink) by \([one.gateway, other.gateway])"
                 }
             }
         }
         return nil
     }
 
-    private func uploads(_ log: LogID, to sink: Int, isLimited: Bool, _ gateway: SimulatedGateway) -> Bool {
+    private struct Upload {
+        let gateway: Int
+        /// `nil` if the gateway uploads all that it has.
+        let limitedRanges: OffsetRanges?
+
+        func competes(with other: Upload) -> Bool {
+            guard let own = limitedRanges, let others = other.limitedRanges else {
+                return limitedRanges == nil && other.limitedRanges == nil
+            }
+            return !own.intersection(others).isEmpty
+        }
+    }
+
+    private func upload(of log: LogID, to sink: Int, by gateway: SimulatedGateway) -> Upload? {
         guard let cluster = gateway.process?.core.cluster, cluster.setup.sinks.indices.contains(sink) else {
-            return false
+            return nil
         }
-        let id = cluster.setup.sinks[sink]
-        return cluster.replicator.knownLogs.contains {
-            $0.log == log && cluster.coordinator.isWorking(id, $0) && cluster.coordinator.isLimited(id, $0) == isLimited
-        }
+        let id: SinkID = cluster.setup.sinks[sink]
+        return cluster.replicator.knownLogs.first { $0.log == log && cluster.coordinator.isWorking(id, $0) }
+            .map { Upload(gateway: gateway.index, limitedRanges: cluster.coordinator.limitedRanges(id, $0)) }
     }
 
     private func checkUploaders() {
