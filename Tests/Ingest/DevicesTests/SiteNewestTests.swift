@@ -59,6 +59,13 @@ import Testing
         #expect(device.process([routed("12", at: 3), routed("12", at: 4)], now: start).readings.count == stored)
     }
 
+    @Test func `a peer's message with the time of the last reading may be the later one`() {
+        var device = DeviceState(id: id, createdAt: start)
+        _ = device.process([routed("12", at: 1)], now: start)
+        device.leaveToPeer(topic: "a/b", at: timestamp(1000).uptime)
+        #expect(device.process([routed("12", at: 2), routed("12", at: 3)], now: start).readings.count == 1)
+    }
+
     @Test func `messages that are taken over are stored, as a peer may have stored one between them`() {
         var device = DeviceState(id: id, createdAt: start)
         var late = [routed("12", at: 1), routed("12", at: 3)]

@@ -20,8 +20,9 @@ struct PeerMessages: Sendable {
         lastOfTopic[topic] = max(lastOfTopic[topic] ?? time, time)
     }
 
-    /// Returns `true` if a peer may have stored a message of the topic after this reading.
+    /// Returns `true` if a peer may have stored a message of the topic after this reading. Messages that are read
+    /// at once can have the same time.
     func mayHaveReplaced(_ reading: Reading, on topic: String) -> Bool {
-        reading.timestamp.uptime < max(lastOfAny, lastOfTopic[topic] ?? lastOfAny)
+        reading.timestamp.uptime <= max(lastOfAny, lastOfTopic[topic] ?? lastOfAny)
     }
 }
