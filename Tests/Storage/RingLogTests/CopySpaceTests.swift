@@ -79,6 +79,24 @@ struct CopySpaceTests {
         rig.check()
     }
 
+    @Test(arguments: [false, true])
+    func `history that is copied later does not make the back-fill of its log newer`(restarts: Bool) throws {
+        let rig = try Rig(segments: 12)
+        rig.uptime = 3_600_000_000
+        try fill(rig, rounds: 30, own: 60, copies: 0)
+        for first in stride(from: UInt64(60), to: 2460, by: 60) {
+            try rig.store(peerLog, first..<first + 60, as: .backfill)
+            rig.commitAll()
+        }
+        try rig.store(peerLog, 0..<60, as: .history)
+        rig.commitAll()
+        if restarts { try rig.cutPower { _ in false } }
+        rig.ring.setReleased(peerLog.log, upTo: Offset(60))
+        for _ in 0..<200 where rig.ring.statistics.copiesHeld > 1500 { try fill(rig, rounds: 1, own: 60, copies: 0) }
+        #expect(rig.ring.statistics.evictedPending == 0 && rig.ring.statistics.copiesHeld <= 1500)
+        rig.check()
+    }
+
     @Test
     func `back-fill displaces pending readings that are older than itself`() throws {
         let rig = try Rig(segments: 12)

@@ -100,5 +100,20 @@ struct SeedTests {
         expectPass(13_900_386, options)
     }
 
+    @Test func `a deadband stores the value after a peer's message that was read at once with its last one`() {
+        var options = RunOptions()
+        options.gateways = 5
+        options.seconds = 6
+        options.only = FaultSet([.datagramLoss, .datagramReorder, .slowNetwork, .sharedBroker, .routeChange])
+        expectPass(1644, options)
+    }
+
+    @Test func `a full ring that copies history still evicts old back-fill first`() {
+        var options = RunOptions()
+        options.seconds = 98
+        options.only = FaultSet([.longStrings, .longOutage, .lateMeeting])
+        expectPass(1595, options)
+    }
+
     @Test func `a gateway that was away counts all that a lost board has evicted`() { expectPass(9_120_214) }
 }

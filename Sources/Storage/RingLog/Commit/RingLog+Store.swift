@@ -34,7 +34,7 @@ extension RingLog {
         if indexes[name.log]?.origin != .own { _ = adopt(name) }
         for anchor in anchors where clocks.adopt(anchor) { records.dirty.append(.anchor(anchor)) }
         copyQueue.append(items, isFresh: kind == .fresh)
-        if kind == .backfill { for range in missing { markBackfilled(range, of: name.log) } }
+        if kind != .fresh { for range in missing { markBackfilled(range, of: name.log) } }
         return missing
     }
 

@@ -59,7 +59,7 @@ struct LogIndex: Sendable {
     var isClosed = true
     /// Everything below may be overwritten.
     var released: UInt64 = 0
-    /// Ranges that were stored as ``CopyKind/backfill``. Some of them may be gone.
+    /// Ranges that were not stored as ``CopyKind/fresh``. Some of them may be gone.
     var backfilled = OffsetRanges()
 
     /// Index of the first entry that ends behind `offset`.

@@ -18,8 +18,9 @@ struct ReadingAge: Comparable, Sendable {
 /// The ages of the readings in a ring.
 ///
 /// Own readings and fresh copies are written when they are first stored, so the order of writing gives their age.
-/// Neither a wrong clock nor a logger that delivers old measurements can change it. Only back-fill is written later. It
-/// is dated by its timestamps, but is never older than the readings before it in its log.
+/// Neither a wrong clock nor a logger that delivers old measurements can change it. Only back-fill is written later,
+/// which here includes history. It is dated by its timestamps, but is never older than the readings before it in its
+/// log.
 ///
 /// To compare both, each segment gets the latest timestamp that the ring had stored when that segment was written.
 struct RingAges: Sendable {
