@@ -86,6 +86,29 @@ private func refused(_ outcome: SendOutcome) -> [UInt64] {
         #expect(refused(receiver.send(batch(0..<50), &memory)) == Array(0..<50))
     }
 
+    @Test func `in a late backlog, a lost answer does not make late readings count as stored`() {
+        var (receiver, memory) = (StrictReceiver(needsOrder: true), RefusalMemory())
+        _ = receiver.answer(batch(70..<80).items)
+        #expect(refused(receiver.send(batch(0..<50), &memory)) == Array(0..<50))
+        #expect(receiver.send(batch(70..<80), &memory) == .accepted)
+        var search = memory.search(batch(50..<100))
+        search.record(.lost(reason: "timed out"))
+        _ = memory.finish(search)
+        #expect(refused(receiver.send(batch(50..<100), &memory)) == Array(50..<70))
+    }
+
+    @Test func `long after late readings, repetitions count as stored after each lost answer`() {
+        var (receiver, memory) = (StrictReceiver(needsOrder: true), RefusalMemory())
+        _ = receiver.answer(batch(10..<20).items)
+        #expect(refused(receiver.send(batch(0..<10), &memory)).count == 10)
+        for offset in UInt64(20)..<50 { _ = receiver.send(batch(offset..<offset + 1), &memory) }
+        for offsets in [50..<100, 100..<150] as [Range<UInt64>] {
+            receiver.losing = receiver.requests + 1
+            #expect(receiver.send(batch(offsets), &memory) == .unavailable(reason: "timed out", retryAfter: nil))
+            #expect(receiver.send(batch(offsets), &memory) == .accepted)
+        }
+    }
+
     @Test func `a refused series is found though the receiver calls the repeated others late`() {
         var memory = RefusalMemory()
         var search = memory.search(batch(0..<100))

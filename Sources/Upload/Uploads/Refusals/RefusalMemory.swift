@@ -17,11 +17,16 @@ package struct RefusalMemory: Sendable {
     private(set) var suspects: [Series: String] = [:]
     private var interrupted: [(range: ClosedRange<Offset>, state: SearchState)] = []
     private var searches = 0
+    /// The number of complete searches since one has found late readings; `nil` if none has.
+    private var searchesSinceLate: Int?
 
     /// More than can be under way at a time.
     private static let maxInterrupted = 2 * Limits.chunksInFlight
     /// One search in this many tries each suspect alone.
     private static let searchesPerReview = 16
+    /// For so many searches after late readings, a request whose answer is lost may well have been refused. Its
+    /// readings are then not taken for repetitions. Fresh readings are sent between those of a late backlog.
+    private static let doubtfulSearches: Int = 16
 
     package init() {}
 
@@ -47,11 +52,13 @@ package struct RefusalMemory: Sendable {
         guard let first = search.items.first?.offset, let last = search.items.last?.offset, first <= last else {
             return search.outcome
         }
-        let found = search.found
+        var found = search.found
+        if searchesSinceLate ?? .max < Self.doubtfulSearches { found.unanswered = [] }
         interrupted.removeAll {
             $0.state.log == found.log && first <= $0.range.lowerBound && $0.range.upperBound <= last
         }
         if search.interruption == nil {
+            searchesSinceLate = search.hasLateReadings ? 0 : searchesSinceLate.map { $0 + 1 }
             if !suspects.isEmpty { for item in search.items { suspects[item.series] = nil } }
             for (series, reason) in search.badSeries where suspects.count < Limits.series { suspects[series] = reason }
         } else if !(found.stored.isEmpty && found.refused.isEmpty && found.unanswered.isEmpty) {

@@ -78,6 +78,8 @@ package struct RefusalSearch: Sendable {
         return .partial(Verdict(refused: refused, hasStored: hasSentAny))
     }
 
+    var hasLateReadings: Bool { !found.outOfOrder.isSubset(of: repetitions) }
+
     /// Readings that are out of order only because a request whose answer was lost has stored them. The receiver then
     /// accepts the last reading of their series in that request again, as it is its newest.
     private var repetitions: Set<Offset> {
