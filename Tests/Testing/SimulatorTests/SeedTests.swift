@@ -115,5 +115,25 @@ struct SeedTests {
         expectPass(1595, options)
     }
 
+    @Test func `late readings of a request without an answer do not count as uploaded`() {
+        var options = RunOptions()
+        options.gateways = 4
+        options.seconds = 70
+        options.only = FaultSet([
+            .sinkForgetsToAnswer, .clockDrift, .reload, .copyPerFilter, .sharedBroker, .sinkOrder, .sinkLimits, .stamps,
+            .longAbsence,
+        ])
+        expectPass(14_000_032, options)
+    }
+
+    @Test func `a surplus copy may leave just after a full peer has evicted its own`() {
+        var options = RunOptions()
+        options.seconds = 59
+        options.only = FaultSet([
+            .pause, .sinkForgetsToAnswer, .datagramLoss, .slowNetwork, .clog, .longStrings, .burst, .longOutage,
+        ])
+        expectPass(14_000_269, options)
+    }
+
     @Test func `a gateway that was away counts all that a lost board has evicted`() { expectPass(9_120_214) }
 }

@@ -56,6 +56,8 @@ final class SimulatedProcess {
     var hasRenamedUpload = false
     /// Of the first sink.
     var refusals = RefusalMemory()
+    /// Readings that the full ring has rejected while it may have had no room for their count.
+    var refusedWithoutRoom: [DeviceID: UInt64] = [:]
     var hasExchangedUploads = false
     var core: GatewayCore
     /// `nil` unless the gateways read a common broker.

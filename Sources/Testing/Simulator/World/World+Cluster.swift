@@ -83,10 +83,23 @@ extension World {
             if gap.reason == .evicted { book.readings[Int(offset)]?.evictedFrom |= gateway.bit }
             return
         }
-        let others = (fate.disks & ~gateway.bit).nonzeroBitCount
+        let unheard: Int = claimants(of: offset, in: book.log, at: gateway).count {
+            fate.evictedFrom & ~fate.disks & $0.bit != 0
+        }
+        // A peer's full ring evicts in spite of its hold, and counts that. The news may still be under way.
+        let others = (fate.disks & ~gateway.bit).nonzeroBitCount + unheard
         if others >= max(min(copiesWanted(by: gateway), gateways.count - 1), 1) || gateway.history.isUnreliable {
             return
         }
         fail(.noSilentEviction, gateway, "\(book.log)/\(offset) has left the ring, on \(others) other disks")
+    }
+
+    /// The live peers that hold the reading according to their latest claims at this gateway.
+    private func claimants(of offset: UInt64, in log: LogID, at gateway: SimulatedGateway) -> [SimulatedGateway] {
+        guard let replicator = gateway.process?.core.cluster?.replicator,
+            let name = replicator.knownLogs.first(where: { $0.log == log })
+        else { return [] }
+        let nodes: [NodeID] = replicator.holders(of: name, at: Offset(offset))
+        return gateways.filter { $0 !== gateway && $0.process?.core.cluster.map { nodes.contains($0.node) } ?? false }
     }
 }

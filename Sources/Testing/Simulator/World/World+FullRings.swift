@@ -17,10 +17,17 @@ extension World {
         }
         let device = message.device
         countFault(.rejectNew)
-        gateway.refusedByDevice[device, default: 0] += UInt64(message.values.count)
+        guard let process = gateway.process else { return }
+        let ring: RingStatistics = process.core.ring.statistics
+        // Failed writes can cost a full ring the segments for its counts, and it may drop nothing to get them back.
+        if ring.retiredSegments > 0, ring.freeSegments == 0 {
+            process.refusedWithoutRoom[device, default: 0] += UInt64(message.values.count)
+        } else {
+            gateway.refusedByDevice[device, default: 0] += UInt64(message.values.count)
+        }
         guard !gateway.history.wasMemoryOnly, !gateway.history.isUnreliable else { return }
-        let counted = gateway.process?.core.ledger[device].dropped["ring-full"] ?? 0
-        let refused = gateway.refusedByDevice[device] ?? 0
+        let counted = process.core.ledger[device].dropped["ring-full"]
+        let refused = (gateway.refusedByDevice[device] ?? 0) + (process.refusedWithoutRoom[device] ?? 0)
         if counted < refused {
             fail(.countsBalance, gateway, "\(device): \(counted) of \(refused) refused readings are counted")
         }
