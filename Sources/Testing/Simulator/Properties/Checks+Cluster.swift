@@ -120,9 +120,9 @@ extension World {
         ClusterSpace.holdings, ClusterSpace.uploads, ClusterSpace.sinks, ClusterSpace.anchors, ClusterSpace.health,
     ]
 
-    /// A log that several gateways upload to one sink; `nil` if there is none. Beside one that uploads all it has,
-    /// others may upload readings that it has evicted, as the sink would never get those otherwise. But no two of them
-    /// may upload the same.
+    /// A log that several gateways upload to one sink; `nil` if there is none. One gateway may upload all that it has.
+    /// Others may upload readings that it has evicted, as the sink would never get those otherwise, but their ranges
+    /// must not overlap.
     private var contestedUpload: String? {
         for sink in sinks.indices {
             for book in reference.logs {

@@ -24,8 +24,8 @@ package struct RefusalMemory: Sendable {
     private static let maxInterrupted = 2 * Limits.chunksInFlight
     /// One search in this many tries each suspect alone.
     private static let searchesPerReview = 16
-    /// For so many searches after late readings, a request whose answer is lost may well have been refused. Its
-    /// readings are then not taken for repetitions. Fresh readings are sent between those of a late backlog.
+    /// The number of searches after late readings in which an unanswered request is assumed to have been refused. One
+    /// is too few, as batches of fresh readings are accepted between those of a late backlog.
     private static let doubtfulSearches: Int = 16
 
     package init() {}
