@@ -135,5 +135,11 @@ struct SeedTests {
         expectPass(14_000_269, options)
     }
 
+    @Test func `a card comes to rest when the copies fetched after a long hang are merged`() {
+        var options = RunOptions()
+        options.only = FaultSet([.hungDisk, .longStrings, .longOutage])
+        expectPass(14_100_065, options)
+    }
+
     @Test func `a gateway that was away counts all that a lost board has evicted`() { expectPass(9_120_214) }
 }

@@ -189,22 +189,26 @@ extension World {
     /// For each of a peer's last receipts a gateway waits up to a minute for the proof, and then uploads again.
     private static let settling = 600 * SimulatedTime.second
 
-    /// Gossip can take a while to settle, so one minute of five must be quiet. Minutes in which copies arrive do not
-    /// count, for up to half an hour: a full ring fetches piece by piece what it had no room for.
+    /// Gossip can take a while to settle, so one minute of five must be quiet. Minutes in which readings are fetched or
+    /// merged do not count, for up to half an hour: a full ring fetches piece by piece what it had no room for, and
+    /// each commit writes only a portion of the merged blocks.
     private func checkTraffic() {
         var loud = 0
         var text = ""
         for _ in 0..<30 where loud < 5 {
-            let before = fetchedReadings
+            let before = movedReadings
             guard let found = trafficAtRest() else { return }
             text = found
-            if fetchedReadings == before { loud += 1 }
+            if movedReadings == before { loud += 1 }
         }
         fail(.trafficRests, nil, text)
     }
 
-    private var fetchedReadings: UInt64 {
-        gateways.reduce(0) { $0 + ($1.process?.core.cluster?.replicator.counts.fetchedReadings ?? 0) }
+    /// Readings that were fetched from peers or merged into dense blocks.
+    private var movedReadings: UInt64 {
+        gateways.compactMap { $0.process?.core }.reduce(0) { sum, core in
+            sum + (core.cluster?.replicator.counts.fetchedReadings ?? 0) + UInt64(core.ring.statistics.readingsMerged)
+        }
     }
 
     /// Measures traffic for a minute. Returns the excess; `nil` if there is none.
