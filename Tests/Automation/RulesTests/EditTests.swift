@@ -41,6 +41,20 @@ import Testing
         #expect(rules.switchings == ["1 heater on", "10 heater off", "110 stove on"])
     }
 
+    @Test(arguments: [false, true]) func `renaming a tripped relay gives no all-clear`(restarts: Bool) throws {
+        var rules = try heating()
+        rules.step(.relay("heater", .tripped("overtemp")))
+        rules.answer("heater", isOn: false)
+        rules.run(100, at: 10)
+        #expect(rules.states() == ["active"])
+        rules.wire(["stove": "one"], controls: [LoneRules.thermostat(for: ["stove"])], restarts: restarts)
+        rules.run(300, at: 10)
+        let texts = rules.messages().compactMap { $0["text"] }
+        let end = try #require(texts.first { $0.contains("fault ended") })
+        #expect(end.contains("relay heater is no longer in use"), "\(texts)")
+        #expect(end.contains("Still wrong: relay stove has tripped"), "\(texts)")
+    }
+
     @Test func `a renamed control continues its run, within one max_on`() throws {
         var rules = try heating()
         var renamed = LoneRules.thermostat(for: ["heater"], named: "warming")

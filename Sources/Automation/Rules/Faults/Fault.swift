@@ -58,6 +58,12 @@ struct Fault: Hashable, Sendable {
             || isOfKind(.peerMissing, .brokerUnavailable, .siteAddressUnheld, .siteAddressUnguarded, .deviceUnreadable)
     }
 
+    /// Returns `true` if its subject is a relay that no gateway has under that name any more.
+    func isOfFormerRelay(_ step: Step) -> Bool {
+        guard kind.faultScope == .relay, !isOfKind(.controlUnable, .controlOverrun) else { return false }
+        return !step.rules.relays.contains { $0.device == subject } && step.offerers(of: subject).isEmpty
+    }
+
     /// Returns the relay that the fault concerns, if several gateways can switch that; otherwise `nil`.
     static func sharedRelay(kind: ConditionKind, subject: String, _ rules: RuleSet) -> Relay? {
         guard kind.faultScope == .relay else { return nil }

@@ -147,9 +147,12 @@ struct FaultEnds {
         let stillNotified: Set<Fault.ID> = Set(step.index.faults(notifiedTo: notifier.duty).map(\.content.id))
         // A relay that answers again may be stuck, and that fault is still within its delay.
         let repaired: Set<String> = Set(ended.compactMap(\.failure?.name))
+        // So is the fault that a renamed relay has under its new name.
+        let movedKinds: [ConditionKind] = ended.filter { $0.isOfFormerRelay(step) }.map(\.kind)
         let followUps: [Symptom] = current.filter { fault in
-            guard let failure: EquipmentFailure = fault.failure, !stillNotified.contains(fault.id) else { return false }
-            return !failure.isAbsence && repaired.contains(failure.name)
+            guard !stillNotified.contains(fault.id) else { return false }
+            return movedKinds.contains(fault.kind)
+                || fault.failure.map { !$0.isAbsence && repaired.contains($0.name) } ?? false
         }.map { Symptom(fault: $0, lasted: .zero) }
         FaultMessage.sendEnd(
             of: ended.filter { !stillNotified.contains($0.id) },
@@ -169,7 +172,9 @@ struct FaultEnds {
         return progress.over.map { member in
             var fault: Fault = member.fault
             fault.failure?.isInOutage = false
-            if removed.contains(member.entry.id) {
+            if fault.isOfFormerRelay(step) {
+                fault.sentence = text.removal(ofRelay: fault.subject)
+            } else if removed.contains(member.entry.id) {
                 fault.sentence = text.removal(of: fault)
             } else if !isAboutCause, returned.count > 1 {
                 fault.sentence = text.pastSentence(aboutOutageOf: returned)

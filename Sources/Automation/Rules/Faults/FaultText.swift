@@ -100,9 +100,11 @@ struct FaultText {
         guard let failure = fault.failure, failure.kind != .cutOff else {
             return "gateway \(fault.subject) was removed from the cluster"
         }
-        return (failure.isOfSensor ? "sensor " + title(of: failure) : "relay " + name(failure.name))
-            + " is no longer in use"
+        return failure.isOfSensor ? "sensor \(title(of: failure)) is no longer in use" : removal(ofRelay: failure.name)
     }
+
+    /// Returns the sentence for the faults of a relay that was removed or renamed.
+    func removal(ofRelay device: String) -> String { "relay \(name(device)) is no longer in use" }
 
     /// Returns the text that announces faults, and what they stop.
     ///
