@@ -273,6 +273,23 @@ struct CopySpaceTests {
     }
 
     @Test
+    func `a record of back-fill that a power cut has left without its copies stays until the next segment`() throws {
+        var options = smallOptions()
+        options.pendingBytes = 4 << 20
+        let rig = try Rig(options: options)
+        let key = StateKey(23, peerLog.log.description)
+        try fill(rig, rounds: 1, own: 1, copies: 0)
+        // Own readings go first, and leave no space for the copies.
+        for place in 0..<3000 { try rig.append([reading("d", .number(Double(place) / 7), at: rig.uptime)]) }
+        try rig.store(peerLog, 0..<100, as: .backfill)
+        rig.commitAll(limit: 1)
+        try rig.cutPower { _ in false }
+        #expect(rig.ring.copies.isEmpty && rig.ring.state(key) != nil)
+        try fill(rig, rounds: 30, own: 5, copies: 0)
+        #expect(rig.ring.state(key) == nil)
+    }
+
+    @Test
     func `copies without readings are forgotten except for the newest, and own logs do not count`() throws {
         let rig = try Rig()
         for number in UInt64(0)..<90 {

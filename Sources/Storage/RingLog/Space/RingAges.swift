@@ -94,23 +94,23 @@ extension RingLog {
         _ = try? put(StateKey(Self.backfillKind, log.description), record)
     }
 
-    /// Removes the records of logs whose back-fill is released or gone, so that no new segment repeats them.
+    /// Removes the records of logs whose back-fill is released or gone, so that no new segment repeats them. After a
+    /// power cut, a record may also belong to a log of which no copy was written.
     mutating func forgetFinishedBackfill() {
         for log in logOrder {
             guard let index = indexes[log], !index.backfilled.isEmpty, !copyQueue.contains(log),
                 index.backfilled.intersection(index.ranges).end.rawValue <= index.released
             else { continue }
             indexes[log]?.backfilled = OffsetRanges()
-            records.remove(StateKey(Self.backfillKind, log.description))
+        }
+        for (key, _) in states where key.kind == Self.backfillKind {
+            if LogID(hex: key.name).flatMap({ indexes[$0] })?.backfilled.isEmpty ?? true { records.remove(key) }
         }
     }
 
     mutating func recoverBackfill() {
         for (key, record) in states where key.kind == Self.backfillKind {
-            guard let log = LogID(hex: key.name), indexes[log] != nil else {
-                records.remove(key)
-                continue
-            }
+            guard let log = LogID(hex: key.name) else { continue }
             var reader = ByteReader(record, 0..<record.count)
             while let first = try? reader.varint(), let length = try? reader.varint(),
                 max(first, length) <= LogChunk.maxOffset
