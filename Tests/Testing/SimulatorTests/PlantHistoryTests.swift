@@ -30,6 +30,16 @@ import Testing
         #expect(PlantHistory.run(scenario, seed: 13_500_070).faults == [])
     }
 
+    @Test func `a relay that returns just after the first attempt of a new holder is switched at once`() {
+        var scenario = PlantScenario("crossed-attempt", boards: 2)
+        scenario.wait(5)
+        scenario.add(.set(.named("tank"), 0.0))
+        scenario.wait(23)
+        scenario.during(.deviceOff(.heater)) { $0.wait(297) }
+        scenario.wait(33)
+        #expect(PlantHistory.run(scenario, seed: 14_200_252).faults == [])
+    }
+
     @Test func `a board that returns while a sensor is offline does not end its alarm with an old reading`() {
         var scenario = PlantScenario("outdated-return", boards: 3)
         scenario.hasSite = false

@@ -130,13 +130,13 @@ struct RelayDrive: Sendable {
     mutating func receive(_ news: RelayReport, _ known: inout RelayKnowledge, now: Duration) {
         switch news {
         case .state(let isOn):
-            // A relay that is back need not wait for the timeout of an attempt that it never got.
+            let wasAbsent: Bool = known.answers.awaitedSince.map { now - $0 > RuleTiming.relayPatience } ?? false
+            // A relay that is back need not wait for the timeout of an attempt that it never got. After an absence,
+            // that includes the first attempt of a new holder.
             let mayHaveCrossedAttempt: Bool = pursuit?.attempts == 1 && pursuit?.lastAnswer == nil
-            if known.report == .unknown, !mayHaveCrossedAttempt { pursuit?.retry(at: now) }
+            if known.report == .unknown, wasAbsent || !mayHaveCrossedAttempt { pursuit?.retry(at: now) }
             // Its absence says nothing about whether it obeys, so it gets the time for one attempt.
-            if let awaited: Duration = known.answers.awaitedSince, now - awaited > RuleTiming.relayPatience,
-                let since: Duration = pursuit?.since
-            {
+            if wasAbsent, let since: Duration = pursuit?.since {
                 pursuit?.since = max(since, now - max(RuleTiming.relayPatience - known.relay.timeout, .zero))
             }
             if case .refused = pursuit?.lastAnswer { known.noteBackInReach(now: now) }
