@@ -10,6 +10,7 @@ struct PumpRun: Sendable {
     /// Since the pump went off, while a gateway was capable.
     private var offTime = Duration.zero
     private var wasOn = false
+    private var wasFull: Bool = false
 
     init() {}
 
@@ -34,6 +35,8 @@ struct PumpRun: Sendable {
     mutating func advance(by elapsed: Duration, isOn: Bool, isFull: Bool, isServed: Bool, isDisturbed: Bool) {
         let served = isServed ? elapsed : .zero
         let wasOn = exchange(&self.wasOn, with: isOn)
+        // A run that has reached its limit starts over, even if the tank is emptied before the pump can stop.
+        if exchange(&wasFull, with: isFull), !isFull { certainTime = .zero }
         if isDisturbed {
             self = PumpRun(possibleTime: PlantRules.longestRun, wasOn: isOn)
         } else if isOn {

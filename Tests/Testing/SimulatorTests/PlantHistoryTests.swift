@@ -40,6 +40,10 @@ import Testing
         #expect(PlantHistory.run(scenario, seed: 14_200_252).faults == [])
     }
 
+    @Test func `a full tank that is emptied before its pump stops begins a new run`() {
+        #expect(PlantHistory.run(PlantHistory.scenario(seed: 14_300_175), seed: 14_300_175).faults == [])
+    }
+
     @Test func `a board that returns while a sensor is offline does not end its alarm with an old reading`() {
         var scenario = PlantScenario("outdated-return", boards: 3)
         scenario.hasSite = false
