@@ -147,7 +147,7 @@ struct FaultEnds {
         let stillNotified: Set<Fault.ID> = Set(step.index.faults(notifiedTo: notifier.duty).map(\.content.id))
         // A relay that answers again may be stuck, and that fault is still within its delay.
         let repaired: Set<String> = Set(ended.compactMap(\.failure?.name))
-        // So is the fault that a renamed relay has under its new name.
+        // A renamed relay keeps its fault, whose delay starts again under the new name.
         let movedKinds: [ConditionKind] = ended.filter { $0.isOfFormerRelay(step) }.map(\.kind)
         let followUps: [Symptom] = current.filter { fault in
             guard !stillNotified.contains(fault.id) else { return false }
