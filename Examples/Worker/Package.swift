@@ -3,7 +3,7 @@ import PackageDescription
 
 // In a package of your own, write the URL of Covey's repository here.
 let covey: Package.Dependency =
-    Context.environment["COVEY_URL"].map { .package(url: $0, from: "0.5.0") } ?? .package(name: "covey", path: "../..")
+    Context.environment["COVEY_URL"].map { .package(url: $0, from: "0.6.0") } ?? .package(name: "covey", path: "../..")
 
 let package = Package(
     name: "worker",
