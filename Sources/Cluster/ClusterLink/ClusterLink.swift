@@ -31,7 +31,7 @@ package final class ClusterLink: Sendable {
 
     private struct Running {
         let group: any EventLoopGroup
-        let datagrams: (any Channel)?
+        let datagrams: DatagramSender?
     }
 
     private let running = Mutex<Running?>(nil)
@@ -118,17 +118,19 @@ package final class ClusterLink: Sendable {
     // MARK: Sending
 
     package func send(datagram payload: [UInt8], to peer: PeerAddress) {
-        guard let channel = running.withLock({ $0?.datagrams }), channel.isWritable,
-            let address = peer.socketAddress(onIPv6: channel.localAddress?.protocol == .inet6)
+        guard let sender = running.withLock({ $0?.datagrams }),
+            let address = peer.socketAddress(onIPv6: sender.usesIPv6)
         else { return counters.add { $0.datagramsUnsent += 1 } }
         for key in peerKeys.forDatagrams(to: peer) {
             let sealed = cipher.seal(payload, with: key)
+            guard sender.send(sealed, to: address) else {
+                counters.add { $0.datagramsUnsent += 1 }
+                continue
+            }
             counters.add {
                 $0.datagramsSent += 1
                 $0.datagramBytesSent += UInt64(sealed.count)
             }
-            let envelope = AddressedEnvelope(remoteAddress: address, data: channel.allocator.buffer(bytes: sealed))
-            channel.writeAndFlush(envelope, promise: nil)
         }
     }
 
@@ -163,7 +165,8 @@ package final class ClusterLink: Sendable {
         let datagrams = settings.hasDatagrams ? try await bind("UDP") { try await self.bindDatagrams(group) } : nil
         let port = datagrams?.localAddress?.port ?? settings.port
         let streams = try await bind("TCP") { try await self.bindStreams(group, port: port) }
-        running.withLock { $0 = Running(group: group, datagrams: datagrams) }
+        let sender = try await datagrams.map(DatagramSender.make)?.get()
+        running.withLock { $0 = Running(group: group, datagrams: sender) }
         ready(port)
         let cleanup = group.next().scheduleRepeatedTask(initialDelay: .seconds(10), delay: .seconds(10)) { _ in
             self.outbound.endIdle()
