@@ -227,7 +227,7 @@ paths:
   /v1/tail:
     get:
       tags: [read]
-      summary: Readings as they become durable
+      summary: Readings of all gateways as they become durable
       parameters:
         - { name: glob, in: query, schema: { type: string, minLength: 1, maxLength: 300 }, example: tank, description: 'Pattern for DEVICE/METRIC or DEVICE; may be repeated' }
       responses:

@@ -30,6 +30,8 @@ extension GatewayBackend {
         case .newestValues(let question):
             await context.peerValues.answer(question).map { .success($0) }
                 ?? .failure(APIError(.badRequest, "the question cannot be read"))
+        case .tail(let follower, let globs):
+            Result { () throws(APIError) in try tails.poll(follower: follower, globs: globs.map(Glob.init)) }
         }
     }
 

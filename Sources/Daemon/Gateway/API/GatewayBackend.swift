@@ -69,7 +69,8 @@ struct GatewayBackend: Sendable {
     }
 
     func tail(_ request: APIRequest) throws -> APIResponse {
-        .liveLines(try tails.follow(context.catalogue.resolvingNames(in: request.read { try $0.globs() })))
+        let globs = try context.catalogue.resolvingNames(in: request.read { try $0.globs() })
+        return .liveLines(try tails.follow(globs, feed: PeerTails(context: context, globs: globs).run))
     }
 
     func events(_ request: APIRequest) throws -> APIResponse {

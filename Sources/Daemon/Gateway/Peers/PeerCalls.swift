@@ -21,6 +21,8 @@ final class PeerCalls: Sendable {
         case dependents(device: String)
         /// A question for the newest readings.
         case newestValues([UInt8])
+        /// The lines of `covey tail` since this follower's last question.
+        case tail(follower: UInt64, globs: [String])
     }
 
     typealias Answer = Result<[UInt8], APIError>
@@ -37,6 +39,8 @@ final class PeerCalls: Sendable {
     private let calls = CallTable<Answer>(waitingLimit: 512, servingLimit: 16)
 
     init(link: PeerChannels) { self.link = link }
+
+    var livePeers: [String] { link.names.alive }
 
     /// Answers the questions of peers until the task is cancelled.
     func serve(_ handler: @escaping Handler) async throws {
@@ -140,6 +144,11 @@ extension PeerCalls.Question {
             var bytes: [UInt8] = [6]
             bytes.append(blob: question)
             return bytes
+        case .tail(let follower, let globs):
+            var bytes: [UInt8] = [7]
+            bytes.append(fixed: follower)
+            bytes.append(list: globs) { $0.append(text: $1) }
+            return bytes
         }
     }
 
@@ -152,6 +161,11 @@ extension PeerCalls.Question {
         case 4: self = .statistics(try reader.blob(limit: 1 << 16, "question"))
         case 5: self = .dependents(device: try reader.text(limit: Limits.deviceNameBytes, "device"))
         case 6: self = .newestValues(try reader.blob(limit: 1 << 16, "question"))
+        case 7:
+            let follower = try reader.fixed(UInt64.self)
+            guard let globs = try? reader.list(limit: 1024, "patterns", { try $0.text(limit: 1 << 16, "pattern") })
+            else { throw .invalid("patterns") }
+            self = .tail(follower: follower, globs: globs)
         default: throw .invalid("question")
         }
     }

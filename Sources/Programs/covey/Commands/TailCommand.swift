@@ -5,7 +5,7 @@ import Glibc
 
 struct TailCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "tail", abstract: "Print readings as this gateway stores them.")
+        commandName: "tail", abstract: "Print readings as the gateways store them.")
 
     @Argument(
         help: "Patterns for DEVICE/METRIC or for DEVICE: * matches any text, ? one character. Default: all.",
