@@ -18,10 +18,11 @@ struct Attempts {
     /// A single one may be a coincidence or a restart of the broker.
     private static let endedSoonToDoubt = 2
 
-    init(_ settings: BrokerSettings, seed: UInt64) {
+    /// - Parameter lastVersion: The version of the link's last connection, in an earlier run.
+    init(_ settings: BrokerSettings, seed: UInt64, lastVersion: MQTTVersion? = nil) {
         self.settings = settings
         pacer = ReconnectPacer(settings.reconnect)
-        choice = ProtocolChoice(settings.version)
+        choice = ProtocolChoice(settings.version, lastVersion: lastVersion)
         random = SeededRandom(seed: seed)
     }
 
@@ -32,14 +33,18 @@ struct Attempts {
 
     /// Resolves the broker's address and opens the connection that `prepare` creates. Tries once more if the broker
     /// does not support the MQTT version.
+    ///
+    /// - Parameter resolved: Gets the IP addresses of the broker, before anything is sent there.
     mutating func connect(
-        on thread: LinkThread, prepare: (MQTTVersion) throws(LinkEnd) -> Connection
+        on thread: LinkThread, resolved: ([String]) -> Void = { _ in },
+        prepare: (MQTTVersion) throws(LinkEnd) -> Connection
     ) throws(LinkEnd) {
         let deadline = monotonicNow().advanced(by: settings.reconnect.connectTimeout)
         let resolver = Resolver(thread: thread, settings: settings)
-        let resolved = try resolver.resolve()
-        addresses = resolved.map(\.text)
-        let target = try resolver.target(among: resolved, deadline: deadline)
+        let found = try resolver.resolve()
+        addresses = found.map(\.text)
+        resolved(addresses)
+        let target = try resolver.target(among: found, deadline: deadline)
         var connection: Connection
         do {
             connection = try prepare(choice.next)

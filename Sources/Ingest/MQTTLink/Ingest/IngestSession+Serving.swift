@@ -84,6 +84,7 @@ extension IngestSession {
         let now = monotonicNow()
         lastMessageAt = now
         lastTick = now
+        lastKeepAlive = now
         lastResubscribeAt = now
         // The first messages may arrive before any subscription is requested.
         classifier.connected(
@@ -215,8 +216,14 @@ extension IngestSession {
     private func tick(_ connection: Connection) throws(LinkEnd) {
         let now = monotonicNow()
         guard lastTick.duration(to: now) >= .milliseconds(500) else { return }
+        // The library would give up on the answer to its ping, which waits behind a backlog.
+        if !hasReadAll, lastMessageAt > lastTick {
+            try keepAlive(connection)
+        } else {
+            try connection.tick()
+            lastKeepAlive = now
+        }
         lastTick = now
-        try connection.tick()
         link.update {
             $0.waiting = batch.messages.count
             $0.lastMessageAt = lastMessageAt
@@ -229,6 +236,14 @@ extension IngestSession {
         isSilent = true
         link.update { $0.isSilent = true }
         link.events(.silent(lastMessageAt.duration(to: now)))
+    }
+
+    /// Keeps the connection of a link that is too busy to leave that to the library.
+    private func keepAlive(_ connection: Connection) throws(LinkEnd) {
+        let now = monotonicNow()
+        guard lastKeepAlive.duration(to: now) >= settings.keepAlive / 4 else { return }
+        lastKeepAlive = now
+        try connection.pingWithoutWriting()
     }
 
     /// Delivers the batch, waits until it is durable, and only then sends its acknowledgements.
@@ -308,6 +323,8 @@ extension IngestSession {
             if let isDurable = result.value { return isDurable }
             thread.recordHeartbeat()
             if isStopOverdue() { throw .stopped }
+            // A broken connection is handled after the commit.
+            if let connection { try? keepAlive(connection) }
             let deadline = stopDeadline ?? monotonicNow().advanced(by: .seconds(1))
             _ = thread.wait(socket: -1, read: false, write: false, until: deadline)
         }

@@ -35,6 +35,8 @@ final class IngestSession: ConnectionOwner {
     var lastMessageAt = MonotonicInstant(nanoseconds: 0)
     var isSilent = false
     var lastTick = MonotonicInstant(nanoseconds: 0)
+    /// Since when the library has not handled the keep-alive, and the link has not sent one itself.
+    var lastKeepAlive: MonotonicInstant = MonotonicInstant(nanoseconds: 0)
     /// When refused filters were last requested again.
     var lastResubscribeAt = MonotonicInstant(nanoseconds: 0)
     private var attempts: Attempts
@@ -49,7 +51,7 @@ final class IngestSession: ConnectionOwner {
         subscriptions = SubscriptionState(wanted: [], held: link.previousFilters)
         renewal = ConnectionRenewal(receiveMaximum: settings.receiveMaximum)
         owed = OwedAcknowledgements(window: settings.effectiveCommitWindow, keepAlive: settings.keepAlive)
-        attempts = Attempts(settings, seed: link.seed)
+        attempts = Attempts(settings, seed: link.seed, lastVersion: link.status.version)
     }
 
     func run() throws {

@@ -34,6 +34,27 @@ import Testing
         await broker.stop()
     }
 
+    @Test(.timeLimit(.minutes(10))) func `a long commit delays no keep-alive`() async throws {
+        let broker = try MosquittoBroker(options: ["log_type debug"])
+        try await broker.start()
+        var settings = BrokerSettings.test(port: broker.port)
+        settings.keepAlive = .seconds(5)
+        let commit = Gate()
+        let running = RunningLink(settings) { _ in
+            await commit.pass()
+            return true
+        }
+        await running.events.waitForSubscription("t/#")
+        try await CountingPublisher(port: broker.port, clientID: "publisher").publish(count: 1, message: Self.message)
+        _ = await commit.arrivals.wait(count: 1)
+        #expect(await broker.waitForLog(containing: "Received PINGREQ from link"))
+        commit.open()
+        #expect(await broker.waitForLog(containing: "Received PUBACK from link"))
+        #expect(running.link.status.connects == 1)
+        try await running.stop()
+        await broker.stop()
+    }
+
     @Test("Without a commit window 5,000 messages are delivered and acknowledged", .timeLimit(.minutes(10)))
     func noWindow() async throws {
         let broker = try MosquittoBroker(options: ["max_queued_messages 0"])
