@@ -298,7 +298,7 @@ board: board-kernel lab-python $(if $(PACKAGE),,deb)
 	@package=$$(realpath $(or $(PACKAGE),$(BUILD)/covey_*_amd64.deb)) && \
 	    $(BOARDS) COVEY_BOARD_CUTS=$(CUTS) Tests/Board/run.sh "$$package" $(BUILD)/board-logs \
 	        first-reading three-commands own-broker power-cut outputs sandbox drivers adapters clock-1970 full-disk cluster site relays survivor \
-	        left-alone unattended broker-repair later-years crashes-and-backup && \
+	        left-alone unattended broker-repair later-years crashes-and-backup crowd && \
 	    if [ -n "$(EARLIER)" ]; then \
 	        $(BOARDS) COVEY_BOARD_SUITE=bookworm COVEY_BOARD_LATER="$$package" Tests/Board/run.sh "$(EARLIER)" $(BUILD)/board-logs upgrade && \
 	        $(BOARDS) COVEY_BOARD_LATER="$$package" Tests/Board/run.sh "$(EARLIER)" $(BUILD)/board-logs site-upgrade heater-upgrade; fi
@@ -434,6 +434,7 @@ install: release
 	sed -i 's|/usr/bin/covey|$(PREFIX)/bin/covey|' $(DESTDIR)$(PREFIX)/lib/systemd/system/covey{,-outputs,-setup,-backup}.service
 	install -D -m 644 Deploy/covey.sysusers $(DESTDIR)$(PREFIX)/lib/sysusers.d/covey.conf
 	install -D -m 644 Deploy/covey.tmpfiles $(DESTDIR)$(PREFIX)/lib/tmpfiles.d/covey.conf
+	install -D -m 644 Deploy/covey.sysctl $(DESTDIR)$(PREFIX)/lib/sysctl.d/10-covey.conf
 	install -D -m 644 Deploy/60-covey-gpio.rules $(DESTDIR)$(PREFIX)/lib/udev/rules.d/60-covey-gpio.rules
 	install -D -m 644 Deploy/60-covey-sms.rules $(DESTDIR)$(PREFIX)/share/polkit-1/rules.d/60-covey-sms.rules
 	test -e $(DESTDIR)/etc/covey/covey.toml || install -D -m 640 Config/covey.toml $(DESTDIR)/etc/covey/covey.toml

@@ -11,6 +11,7 @@ import tempfile
 import time
 from collections.abc import Callable
 
+import first_messages
 import yardsticks
 from launcher import until
 from logger_site import HOUR, HOURS, METRICS, Cost, LoggerSite, Shape
@@ -213,6 +214,8 @@ def main() -> None:
     for title, (shapes, operations) in sites.items():
         if chosen := [operation for operation in operations if options.only in operation.name]:
             compare(options.program, title, shapes, chosen)
+    if options.only in first_messages.TITLE:
+        first_messages.compare(options.program)
     print(f"The run took {time.monotonic() - began:.0f} s.")
 
 

@@ -99,6 +99,7 @@ add Deploy/covey-backup.service usr/lib/systemd/system/covey-backup.service
 add Deploy/covey-backup.timer usr/lib/systemd/system/covey-backup.timer
 add Deploy/covey.sysusers usr/lib/sysusers.d/covey.conf
 add Deploy/covey.tmpfiles usr/lib/tmpfiles.d/covey.conf
+add Deploy/covey.sysctl usr/lib/sysctl.d/10-covey.conf
 add Deploy/60-covey-gpio.rules usr/lib/udev/rules.d/60-covey-gpio.rules
 add Deploy/60-covey-sms.rules usr/share/polkit-1/rules.d/60-covey-sms.rules
 add Config/covey.toml usr/share/covey/covey.toml

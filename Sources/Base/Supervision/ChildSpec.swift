@@ -25,6 +25,8 @@ package struct ChildSpec: Sendable {
 
     package var id: String { policy.id }
 
+    var isPassive: Bool { if case .none = work { true } else { false } }
+
     /// A worker whose whole run is `start`. The run ends by returning or throwing, and must end when its task is
     /// cancelled.
     ///
@@ -50,6 +52,7 @@ package struct ChildSpec: Sendable {
     }
 
     /// A child without a run of its own, because others do its work. It exists until it is removed, and costs no task.
+    /// It causes no events, and counts against no limit.
     package static func passive(_ id: String) -> ChildSpec {
         ChildSpec(policy: ChildPolicy(id: id, kind: .worker), work: .none)
     }

@@ -16,6 +16,7 @@ extension Supervisor {
         if let first = under.first {
             return try await nested(first).remove(id, under: Array(under.dropFirst()))
         }
+        guard passive.removeValue(forKey: id) == nil else { return }
         if let refusal = step(.remove(id)) { throw refusal }
         await waitUntilRemoved(id)
     }
@@ -36,7 +37,7 @@ extension Supervisor {
         if let refusal = step(.quarantine(id, reason: reason)) { throw refusal }
     }
 
-    /// The current tree from this supervisor down.
+    /// The current tree from this supervisor down. Passive children come last.
     package func tree() async -> TreeNode {
         var node = TreeNode(
             id: path[path.count - 1], kind: .supervisor, strategy: core.policy.strategy, state: ownState, since: since)
@@ -50,6 +51,9 @@ extension Supervisor {
                 child.children = below.children
             }
             node.children.append(child)
+        }
+        node.children += passive.sorted { $0.key < $1.key }.map {
+            TreeNode(id: $0.key, kind: .worker, state: ownState, since: $0.value)
         }
         return node
     }

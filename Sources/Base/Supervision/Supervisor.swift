@@ -46,6 +46,8 @@ package actor Supervisor {
     let clock: any Clock
     var core: SupervisorCore
     var children: [InstanceID: Child] = [:]
+    /// When each passive child was added. There may be thousands, and the core has nothing to decide about them.
+    var passive: [String: MonotonicInstant] = [:]
     /// Time at which ``run()`` began; before that, time of creation.
     var since: MonotonicInstant
     private var random: SeededRandom
@@ -85,6 +87,10 @@ package actor Supervisor {
         core = SupervisorCore(path: path, policy: policy)
         random = SeededRandom(seed: seed)
         for child in children {
+            if child.isPassive {
+                passive[child.id] = since
+                continue
+            }
             for directive in core.step(.add(child.policy), now: since, using: &random) {
                 switch directive {
                 case .refuse(let refusal): flaw = flaw ?? refusal
@@ -140,9 +146,7 @@ package actor Supervisor {
                 case .start(let instance, let child, let attempt):
                     // A child that cannot start has failed. The core gets this event after the current directives.
                     if let exit = start(instance, child, attempt) { next.append(.exited(instance, exit)) }
-                case .cancel(let instance):
-                    // A child without a run ends at once.
-                    if !cancel(instance) { next.append(.exited(instance, .finished)) }
+                case .cancel(let instance): cancel(instance)
                 // Nothing to do. The task stays in `children`, because the core still needs its end.
                 case .abandon: break
                 case .forget(let child): forget(child)
@@ -158,6 +162,12 @@ package actor Supervisor {
 
     /// Adds a child after the others.
     func accept(_ spec: ChildSpec) throws(ChildRefusal) {
+        guard passive[spec.id] == nil else { throw .duplicate(spec.id) }
+        if spec.isPassive {
+            guard specs[spec.id] == nil else { throw .duplicate(spec.id) }
+            passive[spec.id] = clock.now
+            return
+        }
         let previous = specs.updateValue(spec, forKey: spec.id)
         if let refusal = step(.add(spec.policy)) {
             specs[spec.id] = previous
@@ -178,7 +188,7 @@ package actor Supervisor {
         var thread: ThreadExecutor?
         let work: @Sendable (ChildContext) async throws -> Void
         switch spec.work {
-        case .none: return nil
+        case .none: preconditionFailure("\(path) starts \(id), which is passive")
         case .task(let placement, let start):
             work = start
             if placement == .ownThread {
@@ -206,12 +216,9 @@ package actor Supervisor {
         step(.exited(instance, exit))
     }
 
-    /// Returns `false` if the child has no run.
-    private func cancel(_ instance: InstanceID) -> Bool {
-        guard let child = children[instance] else { return false }
-        child.context.cancel()
-        child.task.cancel()
-        return true
+    private func cancel(_ instance: InstanceID) {
+        children[instance]?.context.cancel()
+        children[instance]?.task.cancel()
     }
 
     private func forget(_ id: String) {

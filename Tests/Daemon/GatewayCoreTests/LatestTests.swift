@@ -43,6 +43,29 @@ struct LatestTests {
             table.readings(matching: [Glob("d1?")]).map(\.reading.series.device.rawValue) == (10..<20).map { "d\($0)" })
     }
 
+    @Test func `the removal of devices leaves the other series as they are`() {
+        var table = LatestTable()
+        var random = SeededRandom(seed: 5)
+        var expected: [String: [Float]] = [:]
+        for step in 0..<3000 {
+            let devices = (0..<3).map { _ in "d\(Int.random(in: 0..<30, using: &random))" }
+            if step.isMultiple(of: 7) {
+                table.remove(Set(devices.map { DeviceID($0) }), of: nil)
+                for device in devices { expected[device] = nil }
+            } else {
+                expected[devices[0], default: []].append(Float(step))
+                table.note(reading(devices[0], .number(Double(step)), UInt64(step)))
+            }
+            #expect(table.count == expected.count)
+            for device in devices {
+                #expect(history(table, device) == Array(expected[device, default: []].suffix(24)))
+                #expect(
+                    table.readings(of: DeviceID(device)).map(\.series.device.rawValue)
+                        == (expected[device] == nil ? [] : [device]))
+            }
+        }
+    }
+
     @Test("Flags are 0 and 1, texts are left out, and numbers beyond the range of Float stay finite")
     func kinds() {
         var table = LatestTable()

@@ -40,13 +40,20 @@ struct CalibrationWatch {
             clock: context.clock)
         var seen: Set<Series> = []
         var revision: Int = -1
+        var nextScan = context.clock.now
         while await changes.next() {
             let before: [Series: DialEdit] = calibrations
             let edition: Int = context.live.edition
             await recordEdits()
             // A declaration may make a known series a counter.
             if exchange(&revision, with: context.sharedCatalogue.revision) != revision { seen = [] }
-            await addCounters(except: &seen)
+            if nextScan <= context.clock.now {
+                let began = context.clock.now
+                await addCounters(except: &seen)
+                nextScan = context.clock.nextScan(after: began)
+            } else {
+                changes.wake(by: nextScan)
+            }
             if calibrations != before { save() }
             await task.meters.release(edition: edition)
         }
@@ -67,7 +74,8 @@ struct CalibrationWatch {
             (core.latest.allEntries + (isSite ? core.copiedLatest.allEntries : [])).map(\.stored.reading.series)
         }
         let catalogue: Catalogue = context.catalogue
-        for series in all where seen.insert(series).inserted {
+        let earlier = exchange(&seen, with: Set(all))
+        for series in all where !earlier.contains(series) {
             let name = Series(device: series.device, metric: series.metric)
             guard calibrations[name] == nil, catalogue.meaning(of: series, on: nil).meaning.kind.isCounter else {
                 continue

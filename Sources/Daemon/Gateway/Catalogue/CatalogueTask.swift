@@ -110,6 +110,7 @@ struct CatalogueTask: Sendable {
             clock: context.clock)
         var declared: [DeviceID: [String: SeriesTraits]] = [:]
         while await changes.next(every: Self.reviewInterval) {
+            let began = context.clock.now
             let owners = await context.core.read { $0.owners(node: context.node, name: context.name) }
             await noteSharedBrokers()
             await declare(&declared, as: owners.own)
@@ -118,6 +119,7 @@ struct CatalogueTask: Sendable {
                     catalogue.declarations.name(owner.node, owner.name)
                 }
             }
+            try? await context.clock.sleep(until: context.clock.nextScan(after: began))
         }
     }
 

@@ -58,6 +58,7 @@ struct DeviceWatch: Sendable {
         let changes = Changes(of: [series, context.directory.changes], pause: Self.pause, clock: clock)
         var learned: Int?
         while await changes.next(every: Self.senderInterval) {
+            let began = clock.now
             if learned != series.revision {
                 learned = series.revision
                 senders.learn(
@@ -65,6 +66,7 @@ struct DeviceWatch: Sendable {
                 )
             }
             updateSenders()
+            try? await clock.sleep(until: clock.nextScan(after: began))
         }
     }
 

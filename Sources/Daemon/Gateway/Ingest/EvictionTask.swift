@@ -46,8 +46,13 @@ struct EvictionTask {
         ]
         let changes = Changes(of: signals, pause: Self.pause, clock: context.clock)
         var seenRevisions: [Int] = []
+        var nextScan = context.clock.now
         while await changes.next(every: Self.interval) {
             noteAdmissions()
+            if context.clock.now < nextScan, await hasSpareRoom {
+                changes.wake(by: nextScan)
+                continue
+            }
             let revisions: [Int] = signals.map(\.revision)
             let hasChanged: Bool = exchange(&seenRevisions, with: revisions) != revisions
             guard hasChanged || roster.count > roster.limit else { continue }
@@ -57,13 +62,24 @@ struct EvictionTask {
             }
             // A reload may make a discovered device a configured one.
             await reloadLock.enter()
+            let began = context.clock.now
             await evict()
+            nextScan = context.clock.nextScan(after: began)
             reloadLock.leave()
         }
     }
 
     private mutating func noteAdmissions() {
         for id in roster.drainNewcomers() { admissions[id] = context.clock.now }
+    }
+
+    /// `true` if most of the room for new devices and their series is free, so that a round can wait.
+    private var hasSpareRoom: Bool {
+        get async {
+            let series = await context.core.read { max($0.latest.count, $0.copiedLatest.count) }
+            return roster.count < roster.limit + DeviceEviction.sparePlaces / 4
+                && series < (DeviceEviction.seriesLimit + Limits.series) / 2
+        }
     }
 
     private var mayBeFull: Bool {

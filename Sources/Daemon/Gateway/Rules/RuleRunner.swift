@@ -63,6 +63,7 @@ actor RuleRunner {
     private var lastLookForSigns: Duration = .zero
     private let isInCrashLoop: Bool
     private var nextPoll = MonotonicInstant(nanoseconds: 0)
+    private var nextRingScan: MonotonicInstant = MonotonicInstant(nanoseconds: 0)
     private var published: (revision: UInt64?, json: [UInt8], connections: Set<Publishers.Connection>) = (nil, [], [])
 
     private var context: GatewayContext { site.surroundings.context }
@@ -264,7 +265,10 @@ actor RuleRunner {
             for (device, duty) in commandDuties where !relays.contains(where: { $0.device == device }) {
                 site.duties.handle(.attempt(duty, hasReached: obstacles[device] == nil))
             }
-            if needsRing { stepWithoutTimer(.ring(await ring.snapshot { [rules] in rules.isCommon($0) })) }
+            if needsRing, case let began = context.clock.now, nextRingScan <= began {
+                stepWithoutTimer(.ring(await ring.snapshot { [rules] in rules.isCommon($0) }))
+                nextRingScan = context.clock.nextScan(after: began)
+            }
         }
         ticks.wake(by: nextPoll)
     }

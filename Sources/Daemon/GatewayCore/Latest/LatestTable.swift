@@ -72,6 +72,8 @@ package struct LatestTable: Sendable {
 
     private var places: [Key: Int] = [:]
     private var rows: [Row] = []
+    /// The rows of each device, for all gateways.
+    private var placesOfDevices: [DeviceID: [Int]] = [:]
     /// ``length`` slots for each row, used as a ring buffer.
     private var values: [Float] = []
     /// The row of the last reading of this gateway.
@@ -84,16 +86,28 @@ package struct LatestTable: Sendable {
 
     /// Removes the series of these devices of one gateway, which is `nil` for this one.
     mutating func remove(_ devices: Set<DeviceID>, of owner: NodeID?) {
-        var rest = LatestTable()
-        rest.generation = generation + 1
-        for (place, var row) in rows.enumerated() {
-            guard row.owner != owner || !devices.contains(row.stored.reading.series.device) else { continue }
-            row.successor = 0
-            rest.places[key(at: place)] = rest.rows.count
-            rest.rows.append(row)
-            rest.values += values[place * Self.length..<(place + 1) * Self.length]
+        generation += 1
+        lastNoted = nil
+        // From the end, so that no row moves before its own removal.
+        for place in devices.flatMap({ places(of: $0) }).filter({ rows[$0].owner == owner }).sorted(by: >) {
+            removeRow(at: place)
         }
-        self = rest
+    }
+
+    /// The last row takes its place.
+    private mutating func removeRow(at place: Int) {
+        let last = rows.count - 1
+        let removed = key(at: place)
+        let moved = key(at: last)
+        places[moved] = place
+        places[removed] = nil
+        let rest = places(of: removed.series.device).filter { $0 != place }
+        placesOfDevices[removed.series.device] = rest.isEmpty ? nil : rest
+        placesOfDevices[moved.series.device] = placesOfDevices[moved.series.device]?.map { $0 == last ? place : $0 }
+        rows.swapAt(place, last)
+        rows.removeLast()
+        for slot in 0..<Self.length { values[place * Self.length + slot] = values[last * Self.length + slot] }
+        values.removeLast(Self.length)
     }
 
     mutating func note(_ stored: StoredReading, now: MonotonicInstant) {
@@ -168,15 +182,13 @@ package struct LatestTable: Sendable {
         rows[place].arrival.map { $0 >= time } ?? false
     }
 
-    func readings(of device: DeviceID) -> [Reading] {
-        rows.indices.filter { rows[$0].stored.reading.series.device == device }.map { rows[$0].stored.reading }
-    }
+    func contains(_ device: DeviceID) -> Bool { placesOfDevices[device] != nil }
+
+    func readings(of device: DeviceID) -> [Reading] { places(of: device).map { rows[$0].stored.reading } }
 
     /// The types of the readings that this table has seen, by metric.
     func types(of device: DeviceID) -> [(String, SeenTypes)] {
-        rows.indices.filter { rows[$0].stored.reading.series.device == device }.map {
-            (rows[$0].stored.reading.series.metric, rows[$0].types)
-        }
+        places(of: device).map { (rows[$0].stored.reading.series.metric, rows[$0].types) }
     }
 
     /// In no particular order, and without their last values.
@@ -189,14 +201,14 @@ package struct LatestTable: Sendable {
 
     /// The ends of series of the table. That of an object becomes one for each of its members.
     func known(of ends: [ValueEnd]) -> [ValueEnd] {
-        var metrics = Dictionary(ends.map { ($0.device, Set<String>()) }) { first, _ in first }
-        for row in rows { metrics[row.stored.reading.series.device]?.insert(row.stored.reading.series.metric) }
-        return ends.flatMap { end -> [ValueEnd] in
-            let known = metrics[end.device] ?? []
+        ends.flatMap { end -> [ValueEnd] in
+            let known = Set(readings(of: end.device).map(\.series.metric))
             guard end.metric != nil else { return known.isEmpty ? [] : [end] }
             return known.filter(end.concerns).sorted().map { ValueEnd(of: end.device, metric: $0, at: end.timestamp) }
         }
     }
+
+    private func places(of device: DeviceID) -> [Int] { placesOfDevices[device] ?? [] }
 
     private func places(matching globs: [Glob]) -> [Int] {
         rows.indices
@@ -220,7 +232,8 @@ package struct LatestTable: Sendable {
     private func expectedPlace(of series: Series) -> Int? {
         guard let lastNoted else { return nil }
         let place = Int(rows[lastNoted].successor)
-        return rows[place].owner == nil && rows[place].stored.reading.series == series ? place : nil
+        return place < rows.count && rows[place].owner == nil && rows[place].stored.reading.series == series
+            ? place : nil
     }
 
     /// The row of a series; `nil` for downsampled readings, which are of the past, and if there are too many series.
@@ -229,6 +242,7 @@ package struct LatestTable: Sendable {
         if let place = places[key] { return place }
         guard rows.count < Limits.series, !stored.reading.series.isDownsampled else { return nil }
         places[key] = rows.count
+        placesOfDevices[key.series.device, default: []].append(rows.count)
         rows.append(Row(owner: owner, stored: stored))
         values.append(contentsOf: repeatElement(0, count: Self.length))
         return rows.count - 1

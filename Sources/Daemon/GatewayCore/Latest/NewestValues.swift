@@ -76,7 +76,7 @@ extension GatewayCore {
     /// - Parameter owner: The gateway that has stored them; `nil` for this one.
     mutating func forgetNewestReadings(of devices: Set<DeviceID>, storedBy owner: NodeID?) {
         if owner == nil { latest.remove(devices, of: nil) } else { copiedLatest.remove(devices, of: owner) }
-        ends.remove(devices.subtracting((latest.all + copiedLatest.all).map(\.reading.series.device)))
+        ends.remove(devices.filter { !latest.contains($0) && !copiedLatest.contains($0) })
     }
 
     /// Adds a reading of an earlier process to the newest readings, unless this process has one of the same series.

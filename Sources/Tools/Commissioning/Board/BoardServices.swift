@@ -142,7 +142,7 @@ package struct BoardServices {
         let isOurs = keepalived.contains(InstalledAddress.keepalivedFile)
         let files =
             keepalived.map { ServiceFile(path: $0, text: nil, effect: isOurs ? .restartKeepalived : .none) }
-            + BrokerFiles.site.paths.map(BrokerFiles.removal) + [StampPlugin.removal]
+            + (BrokerFiles.site.paths + [BrokerFiles.dropInFile]).map(BrokerFiles.removal) + [StampPlugin.removal]
             + [
                 ServiceFile(
                     path: InstalledAddress.checkFile(in: folder), text: nil, access: .gatewayProgram, effect: .none)

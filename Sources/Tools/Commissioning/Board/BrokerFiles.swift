@@ -16,6 +16,11 @@ struct BrokerFiles {
     /// delayed acknowledgement would slow each value that the gateway publishes.
     static let watchLines = ["log_dest topic", "max_packet_size 16777216", "set_tcp_nodelay true"]
 
+    static let dropInFile: String = "/etc/systemd/system/mosquitto.service.d/covey.conf"
+    /// Each connection needs a file, and systemd allows 1,024 by default. A device that has lost its connection may
+    /// have two for a while.
+    private static let dropIn: String = "# Written by Covey, which replaces it.\n[Service]\nLimitNOFILE=16384\n"
+
     private static let ownPart = "# Covey keeps the lines from here to the next such comment up to date.\n"
     private static let endOfOwnPart = "# Your own lines may follow.\n"
 
@@ -36,7 +41,7 @@ struct BrokerFiles {
         "listener \(port)\nallow_anonymous false\npassword_file \(passwordFile)\nacl_file \(accessFile)\n"
     }
 
-    /// Also those of the plugin.
+    /// Also those of the plugin and of systemd.
     func files(_ setup: BrokerSetup, settings: String, areSettingsDamaged: Bool, on system: BoardSystem) throws
         -> [ServiceFile]
     {
@@ -62,6 +67,7 @@ struct BrokerFiles {
             ServiceFile(
                 path: accessFile, text: list, access: .mosquitto, effect: .reloadBroker, isDamaged: isListDamaged),
             ServiceFile(path: settingsFile, text: settings, effect: .restartBroker, isDamaged: areSettingsDamaged),
+            ServiceFile(path: Self.dropInFile, text: Self.dropIn, effect: .restartBroker),
             StampPlugin.settings(beside: self, with: settings, limit: limit, on: system),
         ]
     }

@@ -83,10 +83,12 @@ struct ServiceUpdate {
                 system.remove(file.path)
             }
         }
+        if effects.contains(.restartKeepalived) || changed.contains(where: { $0.path == BrokerFiles.dropInFile }) {
+            try system.run("systemctl daemon-reload")
+        }
         // The broker first, or the board would take the address and lose it again.
         let setAside = Result { try updateBroker(effects) }
         if effects.contains(.restartKeepalived) {
-            try system.run("systemctl daemon-reload")
             // Its unit succeeds without a start if it has no file.
             guard restart("keepalived") else {
                 throw Failure(.unhealthy, "keepalived does not start: journalctl -u keepalived shows why")
