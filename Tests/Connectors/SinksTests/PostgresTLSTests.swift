@@ -18,6 +18,12 @@ import Testing
         #expect(mode("postgresql://\(server)/farm?sslmode=prefer") == nil)
     }
 
+    @Test(arguments: ["verify-ca", "verify-full"])
+    func `a mode that verifies has the system's authorities`(mode: String) {
+        let settings = PostgresTLS(url: "postgresql://10.0.0.2/farm?sslmode=\(mode)", caFile: nil).settings
+        #expect(settings.first { $0.0 == "sslrootcert" }?.1 == "/etc/ssl/certs/ca-certificates.crt")
+    }
+
     @Test func `a certificate of the owner is verified anywhere`() {
         #expect(mode("postgresql://10.0.0.2/farm", caFile: "/etc/covey/ca.pem") == "verify-full")
     }

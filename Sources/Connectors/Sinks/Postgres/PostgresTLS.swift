@@ -33,7 +33,8 @@ struct PostgresTLS {
         }
         if isImplied || caFile != nil { settings.append(("sslmode", "verify-full")) }
         // With authorities, `require` would verify too.
-        if let file: String = caFile ?? (isImplied || value("sslmode") == "verify-full" ? Self.systemAuthorities : nil)
+        if let file: String = caFile
+            ?? (isImplied || value("sslmode")?.hasPrefix("verify-") == true ? Self.systemAuthorities : nil)
         {
             settings.append(("sslrootcert", file))
         }

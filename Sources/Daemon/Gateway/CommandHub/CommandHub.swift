@@ -199,11 +199,11 @@ final class CommandHub: Sendable {
             commands.notReadyReasons.map {
                 Condition(.commandsUnavailable, $0.key, "device \($0.key) accepts no commands: \($0.value)")
             }
-            + link.ambiguousNames.map {
-                Condition(
-                    .nameAmbiguous, $0,
-                    "several gateways are named \($0), and take no part in shared state and commands: rename one")
-            }
+        let namesakes = link.ambiguousNames.map {
+            Condition(
+                .nameAmbiguous, $0,
+                "several gateways are named \($0), and take no part in duties, shared state and commands: rename one")
+        }
         let collisions = parts.withLock { $0.topics }.sorted { $0.key < $1.key }.compactMap {
             $0.value.collision(peers: link.names.known)
         }
@@ -214,7 +214,7 @@ final class CommandHub: Sendable {
                 $0 + $1.bucket.ignoredMessages
             },
             problems: drivers.isEmpty && parts.withLock { $0.buckets.isEmpty && $0.devices.isEmpty }
-                ? [] : problems + collisions,
+                ? namesakes : problems + namesakes + collisions,
             gatewayCount: link.names.known.count + 1)
     }
 }

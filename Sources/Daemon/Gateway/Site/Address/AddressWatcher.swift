@@ -64,6 +64,8 @@ final class AddressWatcher: Sendable {
 
     var conditions: [Condition] {
         guard let address = site.context.configuration.site?.address?.host else { return [] }
+        // Gateways of one name exchange no reports, so the holder is not known.
+        guard site.link.ambiguousNames.isEmpty else { return [] }
         let state = state.withLock(\.self)
         guard state.holders.count != 1, site.clock.uptime - state.changedAt > Self.conditionPatience else { return [] }
         let cause = state.awaitsPacket ? ", as this board has no peer and receives nothing from the network" : ""
@@ -102,7 +104,7 @@ final class AddressWatcher: Sendable {
             // Without a set-up nobody is expected to have the address, and that has its own condition.
             if !setup.isSetUp || !setup.watchesRightInterface { state.withLock { $0.changedAt = now } }
             // Once the broker has the gateway's session, it keeps the messages while that connection is renewed.
-            hasBroker = isBrokerRead() || hasBroker && broker.isConnected
+            hasBroker = isBrokerRead() && !broker.isFrozen || hasBroker && broker.isConnected
             let hasDisk = await site.hasDisk
             let duties = site.duties.machine
             let interfaces = FoundInterface.all.filter(\.hasLink)

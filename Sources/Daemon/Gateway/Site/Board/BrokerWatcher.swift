@@ -31,6 +31,12 @@ final class BrokerWatcher: Sendable {
 
     var isConnected: Bool { state.withLock { $0.link?.status.state == .connected } }
 
+    /// `true` if the broker has stopped answering. This connection notices that first, by its short keep-alive.
+    var isFrozen: Bool {
+        guard let status = state.withLock({ $0.link })?.status else { return false }
+        return status.state != .connected && status.lastFailure?.code == .timeout
+    }
+
     var conditions: [Condition] {
         let (state, now) = (state.withLock(\.self), site.clock.uptime)
         // Earlier versions of mosquitto do not name the probes of `covey doctor`, or a gateway with an old password.
@@ -126,6 +132,7 @@ final class BrokerWatcher: Sendable {
         var settings = broker.settings(clientSuffix: "log", publishes: false)
         settings.sessionExpiry = .zero
         settings.silentAlarm = nil
+        if broker.siteAddress != nil { settings.keepAlive = .seconds(5) }
         return settings
     }
 
