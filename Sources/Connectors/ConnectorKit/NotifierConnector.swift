@@ -114,7 +114,7 @@ extension Finding {
     package init(_ check: String, _ outcome: SendOutcome, success: String) {
         switch outcome {
         case .accepted, .omitted, .partial: self.init(check, .ok, success)
-        case .refused(let reason), .tooLarge(let reason), .unavailable(let reason, _):
+        case .refused(let reason), .tooLarge(let reason), .unavailable(let reason, _), .deferred(let reason):
             self.init(check, .problem, reason)
         }
     }

@@ -16,7 +16,7 @@ import Uploads
 /// | 400, 422 | refused, with the beginning of the body |
 /// | 413 | too large |
 /// | 407 | unavailable: it comes from the proxy |
-/// | 429, 503 | unavailable, not before `Retry-After` |
+/// | 429, 503 | unavailable, with a pause of `Retry-After`; for a batch without it, of a second |
 /// | all others, including redirects | unavailable |
 struct HTTPResponse {
     var status: Int
@@ -54,7 +54,8 @@ struct HTTPResponse {
         case 401, 403:
             return .unavailable(reason: "\(quoted); check the token and the client certificate", retryAfter: nil)
         case 407: return .unavailable(reason: HTTPFailure.proxyRefuses(status), retryAfter: nil)
-        case 429, 503: return .unavailable(reason: quoted, retryAfter: retryAfter(now: now))
+        case 429, 503:
+            return .unavailable(reason: quoted, retryAfter: retryAfter(now: now) ?? (batch == nil ? nil : .seconds(1)))
         default: return .unavailable(reason: quoted, retryAfter: nil)
         }
     }

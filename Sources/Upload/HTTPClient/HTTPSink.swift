@@ -126,7 +126,7 @@ package final class HTTPSink: Sink {
         case .refused, .tooLarge, .partial: keys.withLock { $0.record(batch, isRefused: true) }
         // A proxy has not got the receiver's answer.
         case .unavailable(let reason, _) where response.status == 504: return .lost(reason: reason)
-        case .unavailable, .omitted: break
+        case .unavailable, .deferred, .omitted: break
         }
         guard response.status >= 400 else { return .outcome(outcome) }
         let text = String(decoding: response.body, as: UTF8.self)

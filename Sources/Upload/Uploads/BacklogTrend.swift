@@ -23,8 +23,9 @@ package struct BacklogTrend: Sendable {
     package mutating func update(_ machine: UploadMachine, now: MonotonicInstant) -> String? {
         let counts = machine.counts
         let present = Sample(time: now, stored: counts.stored, pending: counts.pending)
-        // An outage has its own condition.
-        guard let earlier = sample, machine.breaker.state == .closed, counts.stored >= earlier.stored,
+        // An outage has its own condition, and a subscriber may be away.
+        guard let earlier = sample, machine.breaker.state == .closed, machine.breaker.deferral == nil,
+            counts.stored >= earlier.stored,
             !Self.keepsUp(from: earlier, to: present, lag: Self.usualLag + machine.settings.linger)
         else {
             sample = present

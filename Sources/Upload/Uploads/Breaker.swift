@@ -19,6 +19,8 @@ package enum BreakerState: String, Hashable, Sendable {
 /// | half-open | reset, close | next send | pause, open |
 /// | open (an earlier send) | - | - | lengthen the pause if the sink requests it |
 ///
+/// A deferred send counts as accepted, and is followed by a short pause.
+///
 /// The result of a send that began before the latest failure does not count, so that four sends which fail together are
 /// one failure.
 package struct Breaker: Hashable, Sendable {
@@ -26,6 +28,8 @@ package struct Breaker: Hashable, Sendable {
     /// Failures in a row.
     private(set) var failures = 0
     private(set) var lastError: String?
+    /// Why the sink has deferred the last send; `nil` if it has not.
+    package private(set) var deferral: String?
     /// End of the pause; `nil` if there is none.
     package private(set) var retryAt: MonotonicInstant?
     /// Incremented with each failure. Each send keeps the epoch in which it began.
@@ -72,7 +76,17 @@ package struct Breaker: Hashable, Sendable {
         retryAt = nil
         probe = nil
         lastError = nil
+        deferral = nil
         return isAlarmed
+    }
+
+    /// Records a send that a working sink has deferred. Returns `true` if this ends an alarm.
+    mutating func deferred(_ reason: String, epoch sendEpoch: UInt64, now: MonotonicInstant) -> Bool {
+        guard sendEpoch == epoch else { return false }
+        let endsAlarm = accepted(epoch: sendEpoch)
+        deferral = reason
+        retryAt = now.advanced(by: SendOutcome.deferral)
+        return endsAlarm
     }
 
     /// Shortens the pause after a peer has reached the sink, but not below the pause that the sink requested. This
@@ -103,6 +117,7 @@ package struct Breaker: Hashable, Sendable {
         epoch += 1
         failures = min(failures + 1, 1_000_000)
         lastError = reason
+        deferral = nil
         let ceiling = max(settings.backOffBase.doubled(failures - 1, upTo: settings.backOffCap).nanoseconds, 1)
         let jittered = now.advanced(by: .nanoseconds(Int64.random(in: 0..<ceiling, using: &rng)))
         retryAt = max(jittered, asked ?? jittered)

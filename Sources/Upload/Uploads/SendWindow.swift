@@ -12,6 +12,7 @@ package import Environment
 /// | an answer within the time | grows in proportion, by an eighth to the double of what was under way |
 /// | a later answer | shrinks in proportion, by a fifth at least |
 /// | a later answer, although hardly anything was under way | stays. The receiver is slow, so its delay no longer counts |
+/// | a request for a pause | stays, unless it is a later answer. The link has worked |
 /// | a failure | half of what was under way. The link may return slower, so it is at most the initial one |
 package struct SendWindow: Hashable, Sendable {
     /// The state at the beginning of one request.
@@ -50,7 +51,9 @@ package struct SendWindow: Hashable, Sendable {
     package mutating func record(_ outcome: SendOutcome, of mark: Mark, now: MonotonicInstant) {
         switch outcome {
         case .accepted, .partial, .refused: answered(mark, now: now)
-        case .unavailable: failed(mark)
+        case .unavailable(_, retryAfter: nil): failed(mark)
+        case .unavailable, .deferred:
+            if mark.sentAt.duration(to: now) - receiverDelay > Self.queueTime { answered(mark, now: now) }
         // The link has not carried these.
         case .omitted, .tooLarge: break
         }

@@ -28,19 +28,30 @@ package enum SendOutcome: Hashable, Sendable {
     /// The sink refuses certain readings, and has all others.
     case partial(Verdict)
     /// Any other answer, or none: a fault of the sink or of the connection. Keep all readings and try again, not before
-    /// `retryAfter` if the sink gave a time.
+    /// `retryAfter` if the sink has asked for a pause.
     case unavailable(reason: String, retryAfter: Duration?)
+    /// The sink works, but its reader is away for now. Keep all readings, and try again after ``deferral``.
+    case deferred(reason: String)
+
+    /// A subscriber that connects only for a moment still gets its readings.
+    package static let deferral: Duration = .seconds(1)
+
+    /// `true` if the same readings must be sent again, whatever they are.
+    package var needsRetry: Bool {
+        switch self {
+        case .unavailable, .deferred: true
+        case .accepted, .omitted, .refused, .tooLarge, .partial: false
+        }
+    }
 
     /// The reason if the sink has answered, and refuses some content.
-    package var refusal: String? {
-        if case .unavailable = self { nil } else { failure }
-    }
+    package var refusal: String? { needsRetry ? nil : failure }
 
     /// `nil` if the sink has all readings that are meant for it.
     package var failure: String? {
         switch self {
         case .accepted, .omitted: nil
-        case .refused(let reason), .tooLarge(let reason), .unavailable(let reason, _): reason
+        case .refused(let reason), .tooLarge(let reason), .unavailable(let reason, _), .deferred(let reason): reason
         case .partial(let verdict): verdict.refused.first?.reason
         }
     }

@@ -8,7 +8,7 @@ import Model
 /// | accepted, omitted | uploaded | uploaded |
 /// | refused, too large | counted for this reading, which is refused after the second time | split in halves |
 /// | partial | the named readings are refused, or counted if the verdict is not final; the others are uploaded | the same |
-/// | unavailable | kept, and the sink is paused | kept, and the sink is paused |
+/// | unavailable, deferred | kept, and the sink is paused | kept, and the sink is paused |
 ///
 /// | readings of a chunk that were refused once | result at the end of the chunk |
 /// |---|---|
@@ -68,12 +68,11 @@ extension UploadMachine {
                 pause(forRefusals: text, epoch: part.epoch, now: now, using: &rng, &out)
             }
             guard job.isPostponed else { return end(jobs.remove(at: index), &out) }
-        case .unavailable(let reason, let retryAfter):
+        case .unavailable, .deferred:
             jobs[index].partFailed()
             // Older logs cannot make progress either.
             heldSince = nil
-            let text = cut(reason, toBytes: Self.reasonBytes)
-            pause(text, retryAfter: retryAfter, epoch: part.epoch, opens: false, now: now, using: &rng, &out)
+            pause(after: outcome, epoch: part.epoch, now: now, using: &rng, &out)
             // Without a refusal the run can be formed again, as it may have grown.
             if !jobs[index].isSplitting { return finish(jobs.remove(at: index), &out) }
         }
@@ -91,6 +90,7 @@ extension UploadMachine {
     private mutating func sinkHasJudged(_ part: Range<Offset>, of index: Int) {
         toleratedRefusals = Self.maxToleratedRefusals
         repetitionsWaitUntil = nil
+        rateLimit.accepted(part.count)
         if !jobs[index].isSplitting { size.accepted(part.count) }
         for suspect in skippedRanges.indices
         where !skippedRanges[suspect].overlaps(jobs[index]) || skippedRanges[suspect].isPostponed {
@@ -202,7 +202,23 @@ extension UploadMachine {
         if recentRefusals.count > Self.maxRecentRefusals { recentRefusals.removeFirst() }
     }
 
+    /// - Parameter outcome: One that needs a retry.
     mutating func pause(
+        after outcome: SendOutcome, epoch: UInt64, now: MonotonicInstant, using rng: inout some RandomNumberGenerator,
+        _ out: inout [UploadDirective]
+    ) {
+        let reason = cut(outcome.failure ?? "", toBytes: Self.reasonBytes)
+        guard case .unavailable(_, let retryAfter) = outcome else {
+            mayProbeEarly = false
+            if epoch == breaker.epoch { outage = Outage() }
+            if breaker.deferred(reason, epoch: epoch, now: now) { out.append(.recovered(reason)) }
+            return
+        }
+        pause(reason, retryAfter: retryAfter, epoch: epoch, opens: false, now: now, using: &rng, &out)
+        if retryAfter != nil { rateLimit.paused(until: breaker.retryAt ?? now, using: &rng) }
+    }
+
+    private mutating func pause(
         _ reason: String, retryAfter: Duration?, epoch: UInt64, opens: Bool, now: MonotonicInstant,
         using rng: inout some RandomNumberGenerator, _ out: inout [UploadDirective]
     ) {
@@ -211,5 +227,4 @@ extension UploadMachine {
             reason, retryAfter: retryAfter, epoch: epoch, opens: opens, now: now, using: &rng)
         if isNews { out.append(.alarm(reason)) }
     }
-
 }

@@ -55,9 +55,7 @@ extension UploadMachine {
                 reportProgress(job.log, &out)
             }
         case .refused, .tooLarge, .partial: break
-        case .unavailable(let reason, let retryAfter):
-            let text = cut(reason, toBytes: Self.reasonBytes)
-            pause(text, retryAfter: retryAfter, epoch: epoch, opens: false, now: now, using: &rng, &out)
+        case .unavailable, .deferred: pause(after: outcome, epoch: epoch, now: now, using: &rng, &out)
         }
     }
 

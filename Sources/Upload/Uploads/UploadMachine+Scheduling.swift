@@ -23,7 +23,8 @@ extension UploadMachine {
                 deadline = wait
                 break
             }
-            guard jobs.count(where: { $0.current != nil }) < settings.chunksInFlight else { break }
+            let isSerial = rateLimit.applies(at: now) || breaker.deferral != nil
+            guard jobs.count(where: { $0.current != nil }) < (isSerial ? 1 : settings.chunksInFlight) else { break }
             if !isPaused, let index = resumable {
                 send(index, now: now, &out)
                 continue
@@ -42,10 +43,11 @@ extension UploadMachine {
         scheduleWake(deadline.orEarlier(holdEnd).orEarlier(repetitionsWaitUntil), now: now, &out)
     }
 
-    /// The beginning of a run that the link carries in time.
+    /// The beginning of a run that the link carries in time, and that a rate limit may allow.
     private func fitted(_ run: Range<Offset>) -> Range<Offset> {
-        guard run.count > window.readings else { return run }
-        let end = LogUpload.end(ofRunFrom: run.lowerBound, chunk: settings.chunkReadings, limit: window.readings)
+        let limit = min(window.readings, rateLimit.readings)
+        guard run.count > limit else { return run }
+        let end = LogUpload.end(ofRunFrom: run.lowerBound, chunk: settings.chunkReadings, limit: limit)
         return run.lowerBound..<end
     }
 
@@ -237,6 +239,7 @@ extension UploadMachine {
         var deadline: MonotonicInstant?
         var best: (log: LogID, run: Range<Offset>)?
         let isFaultUnclear = isFaultUnclear
+        let linger = rateLimit.applies(at: now) ? max(settings.linger, RateLimit.linger) : settings.linger
         for log in order {
             guard let state = logs[log], state.completedOffsets.watermark < state.ready, mayBegin(log, state) else {
                 continue
@@ -247,13 +250,13 @@ extension UploadMachine {
             let found = run(of: log, state, in: bounds, skippingSuspects: skippingSuspects, longestOf: compared)
             guard let run = found else { continue }
             guard state.isPartial(run, chunk: settings.chunkReadings, limit: size.limit),
-                let since = state.readySince(run.lowerBound), since.advanced(by: settings.linger) > now
+                let since = state.readySince(run.lowerBound), since.advanced(by: linger) > now
             else {
                 guard isFaultUnclear else { return .run(log, run) }
                 if best.map({ $0.run.count < run.count }) ?? true { best = (log, run) }
                 continue
             }
-            let due = since.advanced(by: settings.linger)
+            let due = since.advanced(by: linger)
             deadline = min(deadline ?? due, due)
         }
         if let best { return .run(best.log, best.run) }

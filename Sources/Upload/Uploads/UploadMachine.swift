@@ -13,7 +13,8 @@ package import Model
 /// - A sink that needs order gets the oldest readings first; see `UploadMachine+Order.swift`.
 /// - Refused content is split in halves down to single readings, unless the sink names them. ``UploadJob`` describes
 ///   when such a reading counts as refused. A run that the sink seems to refuse whole waits until nothing else does.
-/// - After any other failure, all readings are kept and the sink is paused; see ``Breaker``.
+/// - After any other failure, all readings are kept and the sink is paused; see ``Breaker``. If the sink asks for
+///   the pause, ``RateLimit`` fills the next requests.
 package struct UploadMachine: Sendable {
     package let settings: UploadSettings
 
@@ -33,6 +34,9 @@ package struct UploadMachine: Sendable {
     var toleratedRefusals = 0
     var size: RequestSize
     var window: SendWindow
+    var rateLimit: RateLimit
+    /// Increases whenever this gateway or a peer has uploaded readings.
+    package private(set) var uploadedRuns: UInt64 = 0
     /// `true` if one send of fresh readings need not wait for the end of the pause, as refusals of others began it.
     var mayProbeEarly = false
     /// `true` if a postponed run is the next that is sent because nothing else is pending. They alternate with short
@@ -77,11 +81,15 @@ package struct UploadMachine: Sendable {
         breaker = Breaker(settings: settings)
         size = RequestSize(settings)
         window = SendWindow(settings)
+        rateLimit = RateLimit(settings)
         bucket = settings.readingsPerSecond.map { TokenBucket(readingsPerSecond: $0) }
     }
 
     /// The most readings in the next request.
-    package var requestLimit: Int { min(size.limit, window.readings) }
+    package var requestLimit: Int { min(size.limit, window.readings, rateLimit.readings) }
+
+    /// `true` if the last send has failed or was deferred.
+    package var isPaused: Bool { breaker.failures > 0 || breaker.deferral != nil }
 
     /// Processes one event and returns the directives to perform now, in order.
     package mutating func step(
@@ -197,6 +205,7 @@ package struct UploadMachine: Sendable {
                 log: log, range: run.range, result: run.kind, isRelayed: isRelayed, isByPeer: isByPeer)
             out.append(.completed(completed))
         }
+        if !settled.isEmpty, result == .uploaded { uploadedRuns += 1 }
         if !settled.isEmpty, isPast(log) { heldSince = nil }
         return !settled.isEmpty
     }

@@ -96,7 +96,7 @@ import Uploads
         let outcome = try await subject.send(batch())
         switch outcome {
         case .accepted: #expect(subject.connector.place.hasPrefix("/"), "only a file needs no receiver")
-        case .unavailable: #expect(!subject.connector.place.hasPrefix("/"))
+        case .unavailable, .deferred: #expect(!subject.connector.place.hasPrefix("/"))
         case .refused, .tooLarge, .partial, .omitted: Issue.record("\(outcome)")
         }
     }

@@ -110,9 +110,9 @@ import Testing
     /// The receiver's `Date` is fixed at 08:49:37.
     @Test(arguments: [
         ("7", Duration.seconds(7)), ("Sun, 06 Nov 1994 08:51:37 GMT", .seconds(120)),
-        ("Sun, 06 Nov 1994 08:00:00 GMT", .zero), ("soon", nil), ("-3", nil),
+        ("Sun, 06 Nov 1994 08:00:00 GMT", .zero), ("soon", .seconds(1)), ("-3", .seconds(1)),
     ])
-    func retryAfterIsReadAsSecondsOrDate(_ text: String, _ expected: Duration?) async throws {
+    func retryAfterIsReadAsSecondsOrDate(_ text: String, _ expected: Duration) async throws {
         try await withReceiver { receiver, port, transport in
             receiver.mode = .tooMany(retryAfter: text)
             let outcome = try await sink(port, transport).send(batch(1))

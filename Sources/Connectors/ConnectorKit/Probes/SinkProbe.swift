@@ -70,6 +70,7 @@ package struct SinkProbe: Sendable {
             Finding(check, .problem, "\(place): \(reason)", remedy: "correct `url`: Guides/Uploads.md has its forms")
         case .refused(let reason), .tooLarge(let reason):
             Finding(check, .ok, "\(place) answers; it refuses a batch without readings: \(reason)")
+        case .deferred(let reason): Finding(check, .ok, "\(place) \(proves); \(reason)")
         case .unavailable(let reason, _): Finding(check, .problem, "\(place): \(reason)")
         }
     }

@@ -159,7 +159,7 @@ enum NotificationService: String, CaseIterable {
             return .unavailable(reason: reason, retryAfter: Self.pushoverPause)
         }
         switch answer.outcome {
-        case .accepted, .omitted, .partial:
+        case .accepted, .omitted, .partial, .deferred:
             let isReceipt =
                 switch self {
                 case .ntfy, .gotify, .discord: json?["id"] != nil

@@ -129,7 +129,7 @@ struct ServiceNotifier: NotifierConnector {
         switch outcome {
         case .unavailable(let reason, let wait): return .unavailable(reason: hide(reason), retryAfter: wait)
         case .refused(let reason), .tooLarge(let reason): return .refused(reason: hide(reason))
-        case .accepted, .omitted, .partial: return outcome
+        case .accepted, .omitted, .partial, .deferred: return outcome
         }
     }
 

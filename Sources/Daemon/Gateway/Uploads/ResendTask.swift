@@ -32,7 +32,7 @@ struct ResendTask: Sendable {
     private var progress = ResendDocument()
     private var resolution = RefusalResolution([])
     private var window: SendWindow
-    /// `true` if nobody waits for the result, as after a restart. Then only an outage of a day ends it.
+    /// `true` if nobody waits for the result, as after a restart. Then no outage ends it.
     private var isUnattended = false
     private var savedAt: MonotonicInstant?
     /// Set if it delivers what waited before an edit.
@@ -44,7 +44,6 @@ struct ResendTask: Sendable {
     private static let maxRefusalsInRow = 64
     /// Attempts for one request. The pauses between them add up to half a minute.
     private static let attempts = 6
-    private static let unattendedAttempts = 1350
     private static let saveInterval = Duration.seconds(10)
 
     private var context: GatewayContext { uploads.context }
@@ -75,11 +74,13 @@ struct ResendTask: Sendable {
         task.startUnattended()
     }
 
-    /// Sends the stored readings from a time on again. Returns `false` while another resend runs.
-    static func begin(since: UnixTime, to runner: SinkRunner, uploads: UploadService) -> Bool {
+    /// Sends the stored readings of a period again. Returns `false` while another resend runs.
+    ///
+    /// - Parameter until: Exclusive; `nil` for the present.
+    static func begin(since: UnixTime, until: UnixTime? = nil, to runner: SinkRunner, uploads: UploadService) -> Bool {
         let name = runner.upload.name
         guard uploads.context.uploads.beginResend(to: name, now: uploads.context.clock.now) else { return false }
-        let until = UnixTime(uploads.context.clock.timestamp.wall.rawValue + 1)
+        let until = until ?? UnixTime(uploads.context.clock.timestamp.wall.rawValue + 1)
         let order = ResendOrder(upload: name, since: since, until: until, globs: [], discards: false)
         var task = ResendTask(order, to: runner, uploads: uploads)
         task.former = uploads.sinks.history.former(of: name)
@@ -224,7 +225,7 @@ struct ResendTask: Sendable {
                     continue
                 }
                 refused = [Verdict.Entry(batch.items[0], reason: reason)]
-            case .accepted, .omitted, .unavailable: refused = []
+            case .accepted, .omitted, .unavailable, .deferred: refused = []
             }
             if refused.count < part.count { refusalsInRow = 0 }
             for entry in refused { resolution.refusedAgain.add(entry.subject, reason: entry.reason) }
@@ -247,15 +248,18 @@ struct ResendTask: Sendable {
             let mark = window.mark(load: batch.count, now: context.clock.now)
             let outcome = await runner.destination.send(batch)
             window.record(outcome, of: mark, now: context.clock.now)
-            guard case .unavailable(let reason, let retryAfter) = outcome else { return outcome }
-            guard attempt < (isUnattended ? Self.unattendedAttempts : Self.attempts),
-                isUnattended || retryAfter ?? .zero <= .seconds(60)
-            else {
+            if outcome == .accepted { runner.recordAccepted(batch) }
+            guard outcome.needsRetry else { return outcome }
+            var waiting = progress
+            waiting.obstacle = outcome.failure
+            context.uploads.report(waiting, to: runner.upload.name)
+            guard case .unavailable(let reason, let retryAfter) = outcome else {
+                try await pause(SendOutcome.deferral)
+                continue
+            }
+            guard isUnattended || attempt < Self.attempts && retryAfter ?? .zero <= .seconds(60) else {
                 throw Failure(reason: reason)
             }
-            var waiting = progress
-            waiting.obstacle = reason
-            context.uploads.report(waiting, to: runner.upload.name)
             let usual = Duration.seconds(1).doubled(attempt - 1, upTo: .seconds(64))
             try await pause(max(usual, min(retryAfter ?? .zero, .seconds(3600))))
             attempt += 1

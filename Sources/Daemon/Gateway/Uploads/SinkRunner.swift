@@ -86,9 +86,13 @@ struct SinkRunner: Sendable {
             "upload", began.duration(to: self.clock.now),
             ["covey.sink": upload.name, "covey.batch": batch.idempotencyKey],
             failure: outcome.failure)
-        if outcome == .accepted { surroundings.stranded.accepted(batch, by: upload.name, now: clock.uptime) }
+        if outcome == .accepted { recordAccepted(batch) }
         let devices = SendDevices(readings)
         await gateway.handle(sink: key) { .sent(sink: $0, request.id, outcome, devices) }
+    }
+
+    func recordAccepted(_ batch: NativeBatch) {
+        surroundings.stranded.accepted(batch, by: upload.name, now: clock.uptime)
     }
 
     /// - Parameters:

@@ -26,7 +26,7 @@ struct UploadRecordTask: Sendable {
         for runner in uploads.sinks.all { ResendTask.resume(for: runner, uploads: uploads) }
         let changes = Changes(of: [context.live.changes], clock: context.clock)
         while await changes.next(every: mayBeStranded ? .seconds(1) : hasWork ? Self.interval : nil) {
-            uploads.surroundings.stranded.step(uploads)
+            await uploads.surroundings.stranded.step(uploads)
             await uploads.sinks.history.update(context)
             // A resend ends at the present time, which may be before the stored readings after a boot.
             if context.clock.timestamp.isTrusted { beginDueResends() }

@@ -42,7 +42,7 @@ extension GatewayCore {
             for entry in verdict.refused where !verdict.isFinal {
                 reportRefusal(sink, send.log, entry.offset, now: now)
             }
-        case .unavailable: break
+        case .unavailable, .deferred: break
         }
     }
 

@@ -50,6 +50,10 @@ extension GatewayCore {
         if isHeldBack {
             let retry = snapshot.retryIn.map { "; the next attempt is in \(max($0.components.seconds, 1)) s" } ?? ""
             assignments.reason = "the sink is unavailable" + (snapshot.lastError.map { ": \($0)" } ?? "") + retry
+        } else if let deferral = sink.machine.breaker.deferral,
+            snapshot.counts.pending + relayedPending(assignments) > 0
+        {
+            assignments.reason = deferral
         } else if !isSending, snapshot.fresh.chunks + snapshot.backFill.chunks == 0 {
             let order = "waits for older readings of the site, as the sink needs them first"
             assignments.reason = wait ?? (sink.machine.isWaitingForOrder && snapshot.counts.pending > 0 ? order : nil)

@@ -63,7 +63,7 @@ package final class Instruments: Sendable {
         case .accepted, .partial: record(duration, as: .accepted, of: sink)
         case .refused, .tooLarge: record(duration, as: .refused, of: sink)
         case .unavailable: record(duration, as: .unavailable, of: sink)
-        case .omitted: break
+        case .omitted, .deferred: break
         }
     }
 

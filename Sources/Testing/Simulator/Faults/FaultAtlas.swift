@@ -46,20 +46,23 @@ enum FaultAtlas {
         case .poison, .readOnlyDisk, .fullDisk, .lyingSync, .bitRot, .misdirectedWrite, .unreadableSectors, .wipedDisk,
             .oldImage, .clonedCard, .massRestart, .smallMTU:
             4
-        case .sinkRetention, .sinkOrder, .sinkLimits, .slowUplink, .forgottenConnection: 8
+        case .sinkRetention, .sinkOrder, .sinkLimits, .slowUplink, .forgottenConnection, .sinkRateLimit: 8
+        case .subscriberAway: 4
         case .rejectNew, .downsample: 12
         case .longStrings, .burst, .longOutage: 4
         default: 3
         }
     }
 
-    private static func isOfLoad(_ kind: FaultKind) -> Bool { kind.rawValue >= FaultKind.longStrings.rawValue }
+    private static func isOfLoad(_ kind: FaultKind) -> Bool {
+        (FaultKind.longStrings.rawValue...FaultKind.lostBoard.rawValue).contains(kind.rawValue)
+    }
 
     /// The checks of shared brokers and of receivers expect that no stored reading is lost. A new key cannot reach a
     /// gateway that is unknown or lost.
     private static func isPossibleInLongOutage(_ kind: FaultKind) -> Bool {
         !FaultSet.sharing.contains(kind)
-            && ![.sinkRetention, .sinkOrder, .sinkLimits, .downsample, .keyRotation].contains(kind)
+            && ![.sinkRetention, .sinkOrder, .sinkLimits, .sinkRateLimit, .downsample, .keyRotation].contains(kind)
     }
 
     private static func isOfProcessesOrDisks(_ kind: FaultKind) -> Bool {
@@ -92,6 +95,7 @@ enum FaultAtlas {
         case .lyingSync, .bitRot, .misdirectedWrite, .unreadableSectors: 10...60
         case .wipedDisk, .oldImage, .clonedCard: 8...40
         case .sinkUnavailable, .sinkLate, .sinkForgetsToAnswer, .sinkThrottles, .sinkGone, .sinkClaimsSuccess: 3...60
+        case .subscriberAway: 3...40
         case .sinkOutOfReach: 10...90
         case .hungDisk: 10...60
         case .expiry: 5...20
@@ -111,7 +115,8 @@ enum FaultAtlas {
         case .tornSectors, .poison, .clock1970, .clockDrift, .datagramLoss, .datagramDuplication, .datagramReorder,
             .slowNetwork, .smallMTU, .forgetfulBroker, .rejectNew, .downsample, .mixedVersions, .shortSession,
             .packetIDsAnew, .copyPerFilter, .queueOverflow, .sharedBroker, .sinkRetention, .sinkOrder, .sinkLimits,
-            .stamps, .sharedQueueLimit, .slowUplink, .forgottenConnection, .longStrings, .longOutage, .lateMeeting:
+            .stamps, .sharedQueueLimit, .slowUplink, .forgottenConnection, .longStrings, .longOutage, .lateMeeting,
+            .sinkRateLimit:
             nil
         }
     }

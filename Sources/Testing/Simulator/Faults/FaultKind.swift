@@ -33,6 +33,8 @@ package enum FaultKind: Int, CaseIterable, Sendable {
     // The load has long strings, or bursts. The first sink is gone until the rings have wrapped. Meanwhile the first
     // gateway may be cut off for long, and boards may be destroyed.
     case longStrings, burst, longOutage, lateMeeting, lostBoard
+    // The first sink limits its requests. The subscriber of a sink is away.
+    case sinkRateLimit, subscriberAway
 
     /// The name on the command line and in the coverage table.
     package var name: String { "\(self)" }

@@ -61,6 +61,7 @@ package struct Scenario: Sendable {
     var faultIntervalFactor: Int64
     /// What the first sink refuses; `nil` if it accepts whatever the others do.
     var receiver: ReceiverRules?
+    var requestLimit: RequestLimit?
 
     package init(seed: UInt64, options: RunOptions = RunOptions()) {
         var random = Streams(seed: seed).configuration
@@ -103,6 +104,7 @@ package struct Scenario: Sendable {
         var outage = Streams(seed: seed).faults[FaultKind.longOutage.rawValue]
         planLongOutage(options, using: &outage)
         drawReceiver(options)
+        if receiver == nil { drawRequestLimit(options) }
         crowdRings()
 
         if faults.contains(.reload) {

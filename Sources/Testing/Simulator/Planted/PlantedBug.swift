@@ -122,6 +122,8 @@ package enum PlantedBug: String, CaseIterable, Sendable {
     case localLosses
     /// The plan of a batch keeps the messages that other gateways store.
     case unsharedBatch
+    /// A request for a pause counts as a failure of the link, so that requests become small.
+    case pauseAsOutage
 
     /// The deadlines of copies would catch many bugs first, and so hide whether their own property does.
     func isLeftToLaterCheck(by broken: Property) -> Bool {
@@ -177,6 +179,7 @@ package enum PlantedBug: String, CaseIterable, Sendable {
         case .unwritableOwner: .storingGatewayReads
         case .privateDeadband: .deadbandIsOfSite
         case .refusalAsOutage, .freshFirst: .arrivesInTime
+        case .pauseAsOutage: .backlogDrains
         case .slowCopies: .copiesInTime
         case .endlessWait: .acknowledgedInTime
         case .ignoredAcks: .acknowledgedOnDisks
@@ -218,6 +221,7 @@ package enum PlantedBug: String, CaseIterable, Sendable {
             scenario.requireFirstSink()
         case .refusalAsOutage: scenario.faults = FaultSet([.sinkRetention])
         case .freshFirst: scenario.faults = FaultSet([.sinkOrder])
+        case .pauseAsOutage: scenario.faults = FaultSet([.sinkRateLimit])
         case .hastyClock: scenario.faults = FaultSet([.clock1970, .powerCut])
         case .deafMember, .chatter, .forgedMember, .raisedIncarnation, .divergingReplica:
             scenario.faults = FaultSet()

@@ -57,6 +57,8 @@ package struct Property: Hashable, Sendable {
     static let arrivesInTime = Property(
         "L8", "what a receiver would accept arrives in bounded time, and in order if it needs that")
 
+    static let backlogDrains: Property = Property("L9", "a backlog drains if the sink's limit of requests allows it")
+
     /// Only for the histories of a plant, whose own properties are those of its judge.
     static let invariantsHold = Property("invariants", "each machine of the rules keeps its invariants")
 
@@ -68,6 +70,7 @@ package struct Property: Hashable, Sendable {
         storingGatewayReads, deadbandIsOfSite, lossesAreReported, copiesInTime, acknowledgedInTime, acknowledgedOnDisks,
         oldestGiveWay, lossesAreExact,
         allUploaded, membersAgree, fullyReplicated, oneUploader, trafficRests, loneSurvivor, allHeard, arrivesInTime,
+        backlogDrains,
     ]
 }
 

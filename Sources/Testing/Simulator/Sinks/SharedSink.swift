@@ -19,6 +19,8 @@ struct SharedSink {
         case gone
         /// Answers 200 although it fails afterwards, perhaps in the middle of a chunk.
         case claimsSuccess
+        /// Is a broker whose subscriber is away.
+        case defers
 
         var storesReadings: Bool { self == .good || self == .late || self == .storesAndTimesOut }
 
@@ -30,6 +32,7 @@ struct SharedSink {
             case .storesAndTimesOut: .sinkForgetsToAnswer
             case .throttles: .sinkThrottles
             case .gone: .sinkGone
+            case .defers: .subscriberAway
             case .claimsSuccess: .sinkClaimsSuccess
             }
         }

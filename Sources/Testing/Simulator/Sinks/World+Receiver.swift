@@ -17,7 +17,9 @@ extension World {
     /// bad reading in a request before it.
     private static let delivery = 30 * SimulatedTime.second
 
-    var isInFirstOutage: Bool { scenario.receiver?.isCalm == true && time < ReceiverRules.outage }
+    var isInFirstOutage: Bool {
+        (scenario.receiver?.isCalm == true || requestLimit?.isCalm == true) && time < ReceiverRules.outage
+    }
 
     /// Makes the requests of one send, as `HTTPSink` does.
     func search(_ shipment: Shipment, _ rules: ReceiverRules) -> SendOutcome {

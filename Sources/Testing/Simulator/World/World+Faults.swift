@@ -45,6 +45,7 @@ extension World {
         case .sinkForgetsToAnswer: setHealth(.storesAndTimesOut)
         case .sinkThrottles: setHealth(.throttles)
         case .sinkGone: setHealth(.gone)
+        case .subscriberAway: setHealth(.defers)
         case .sinkClaimsSuccess: setHealth(.claimsSuccess)
         case .sinkOutOfReach: hideSink(from: victim)
         case .clockStep, .clockFreeze: disturbClock(kind, of: victim)
@@ -52,7 +53,8 @@ extension World {
         case .tornSectors, .poison, .clock1970, .clockDrift, .datagramLoss, .datagramDuplication, .datagramReorder,
             .slowNetwork, .smallMTU, .forgetfulBroker, .rejectNew, .downsample, .mixedVersions, .shortSession,
             .packetIDsAnew, .copyPerFilter, .queueOverflow, .sharedBroker, .sinkRetention, .sinkOrder, .sinkLimits,
-            .stamps, .sharedQueueLimit, .slowUplink, .forgottenConnection, .longStrings, .longOutage, .lateMeeting:
+            .stamps, .sharedQueueLimit, .slowUplink, .forgottenConnection, .longStrings, .longOutage, .lateMeeting,
+            .sinkRateLimit:
             return
         case .brokenConnection, .brokerCrash, .brokerSetBack: disturbBroker(kind, of: victim)
         case .routeChange: changeRoutes(of: victim)

@@ -24,6 +24,7 @@ extension World {
             performNextEvent()
             guard time >= nextLook else { continue }
             checkDelivery()
+            checkBacklog()
             nextLook = time + 5 * SimulatedTime.second
         }
         heal()

@@ -65,7 +65,9 @@ extension World {
         let gateway = gateways[shipment.gateway]
         if let fault = shipment.health.fault { countFault(fault) }
         var outcome: SendOutcome
-        if shipment.sink == 0, let rules = scenario.receiver {
+        if let refusal = refusalByLimit(of: shipment) {
+            outcome = refusal
+        } else if shipment.sink == 0, let rules = scenario.receiver {
             outcome =
                 shipment.health.storesReadings ? search(shipment, rules) : answer(shipment.health, isPoisoned: false)
         } else {
@@ -106,6 +108,7 @@ extension World {
         case .throttles: .unavailable(reason: "429", retryAfter: .seconds(streams.sinks.draw(0, 20)))
         case .gone: .unavailable(reason: "connection refused", retryAfter: nil)
         case .claimsSuccess: unconfirmed
+        case .defers: .deferred(reason: "the subscriber is away")
         }
     }
 

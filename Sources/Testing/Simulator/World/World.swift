@@ -30,6 +30,7 @@ package final class World {
     var gateways: [SimulatedGateway] = []
     var sinks: [SharedSink]
     var uplink = Uplink()
+    var requestLimit: RequestLimit?
     var network: Network
     /// `nil` unless the gateways read a common broker.
     var site: SharedSite?
@@ -70,6 +71,7 @@ package final class World {
         ringOptions.retention = scenario.retention
         self.ringOptions = ringOptions
         sinks = scenario.sinks.map { SharedSink(plan: $0) }
+        requestLimit = scenario.requestLimit
         requiredSinks = scenario.requiredSinks
         reference = ReferenceModel(sinks: sinks.count)
         network = Network(size: scenario.gateways)

@@ -88,7 +88,7 @@ final class BatchRelay: Sendable {
             case .omitted: (1, "")
             case .refused(let reason), .tooLarge(let reason): (2, reason)
             case .partial: (2, outcome?.failure ?? "")
-            case .unavailable(let reason, _): (3, reason)
+            case .unavailable(let reason, _), .deferred(let reason): (3, reason)
             case nil: (4, "")
             }
         var bytes: [UInt8] = [1]

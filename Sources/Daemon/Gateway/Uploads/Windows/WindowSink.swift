@@ -19,8 +19,7 @@ struct WindowSink: Sink {
             var batch = try await history.resolveWindows(in: stored, replaces: replaces)
             for _ in 0..<Self.attempts {
                 let outcome = await sink.send(batch)
-                if case .unavailable = outcome { return outcome }
-                guard replaces else { return outcome }
+                guard replaces, !outcome.needsRetry else { return outcome }
                 let present = try await history.resolveWindows(in: stored, replaces: replaces)
                 if present.items.map(\.revision) == batch.items.map(\.revision) { return outcome }
                 batch = present
