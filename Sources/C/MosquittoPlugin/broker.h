@@ -25,6 +25,7 @@ enum { MOSQ_EVT_CLIENT_OFFLINE = 28 };
 #pragma weak mosquitto_client_username
 #pragma weak mosquitto_log_printf
 #pragma weak mosquitto_property_add_string_pair
+#pragma weak mosquitto_topic_matches_sub
 
 static inline uint64_t microseconds(clockid_t clock) {
     struct timespec now = {0, 0};

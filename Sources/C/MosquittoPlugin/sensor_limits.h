@@ -7,17 +7,12 @@
 //     # no client PATTERN
 #pragma once
 
-#include "broker.h"
+#include "patterns.h"
 
 #include <fnmatch.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-struct pattern {
-    struct pattern *next;
-    char text[];
-};
 
 struct sensor_limits {
     struct pattern *commands;
@@ -27,28 +22,9 @@ struct sensor_limits {
 
 enum { LOG_INTERVAL = 1000 };
 
-static void free_patterns(struct pattern **list) {
-    while (*list) {
-        struct pattern *first = *list;
-        *list = first->next;
-        free(first);
-    }
-}
-
 static void free_sensor_limits(struct sensor_limits *limits) {
     free_patterns(&limits->commands);
     free_patterns(&limits->clients);
-}
-
-static void add_pattern(struct pattern **list, const char *line, const char *prefix) {
-    if (strncmp(line, prefix, strlen(prefix)) != 0) return;
-    const char *text = line + strlen(prefix);
-    const size_t length = strcspn(text, "\r\n");
-    struct pattern *added = calloc(1, sizeof *added + length + 1);
-    if (!added) return;
-    memcpy(added->text, text, length);
-    added->next = *list;
-    *list = added;
 }
 
 // The limits stay as they are if the file cannot be read.
@@ -77,9 +53,15 @@ static bool is_sensor(const char *user) {
     return user && strncmp(user, "sensor", length) == 0 && user[length + strspn(user + length, "0123456789")] == '\0';
 }
 
-// A Tasmota publishes an empty message to its own command topic when it connects. `BrokerLog.swift` reads the line.
+// A Tasmota sends an empty `cmnd/NAME/POWER` when it connects, which only asks for the state. Other commands act without a payload.
+static bool is_tasmota_greeting(const struct mosquitto_evt_acl_check *check) {
+    const char *command = strrchr(check->topic, '/');
+    return check->payloadlen == 0 && !check->retain && command && strcmp(command, "/POWER") == 0;
+}
+
+// `BrokerLog.swift` reads the line.
 static bool refuses_message(struct sensor_limits *limits, const struct mosquitto_evt_acl_check *check) {
-    if (check->payloadlen == 0 || !is_sensor(mosquitto_client_username(check->client))) return false;
+    if (!is_sensor(mosquitto_client_username(check->client)) || is_tasmota_greeting(check)) return false;
     if (!matches_any(limits->commands, check->topic)) return false;
     if (uptime_milliseconds() >= limits->next_log_line) {
         limits->next_log_line = uptime_milliseconds() + LOG_INTERVAL;

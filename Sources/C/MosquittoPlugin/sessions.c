@@ -1,9 +1,10 @@
-// Makes up for three gaps of mosquitto:
+// Makes up for four gaps of mosquitto:
 // - It saves only by the clock. Here it also saves when a subscription changes, and while it queues messages that no gateway reads.
 // - At a reload it checks the password of each session, and queues nothing more for those that fail. A session from its database has none.
 // - Its limits for a queue do not count messages with QoS 0.
+// - Its acknowledgement does not say whether a subscriber has got the message.
 //
-// Version 2.0 shows subscriptions and deliveries only to callbacks that check access. Besides the limits of sensors, these
+// Version 2.0 shows subscriptions and deliveries only to callbacks that check access. Besides the limits of sensors and the receipts, these
 // callbacks leave every decision about a connected client to mosquitto's files. `StampPlugin.swift` writes the options.
 
 #include "sessions.h"
@@ -23,6 +24,8 @@
 
 #include "../CCovey/include/stamp_check.h"
 #include "loss_mark.h"
+#include "read_rights.h"
+#include "receipts.h"
 #include "save_schedule.h"
 #include "sensor_limits.h"
 
@@ -74,6 +77,8 @@ struct sessions {
     struct save_schedule schedule;
     struct loss_mark loss;
     struct sensor_limits limits;
+    struct read_rights rights;
+    struct receipts receipts;
     // 0 unless a save is under way.
     uint64_t save_requested_at;
     // The last save that was due found too little free space.
@@ -162,6 +167,32 @@ static int queue_message(struct sessions *sessions, struct gateway *gateway, con
     return MOSQ_ERR_SUCCESS;
 }
 
+static int check_publication(struct sessions *sessions, const struct mosquitto_evt_acl_check *check) {
+    sessions->receipts.open = NULL;
+    if (!is_gateway(check->client)) return refuses_message(&sessions->limits, check) ? MOSQ_ERR_ACL_DENIED : MOSQ_ERR_PLUGIN_DEFER;
+    if (asked_fate(check->topic) != FATE_UNKNOWN) return answer_question(&sessions->receipts, check) ? MOSQ_ERR_SUCCESS : MOSQ_ERR_ACL_DENIED;
+    if (check->qos > 0 && !check->retain) {
+        open_receipt(&sessions->receipts, check, is_bridged(&sessions->rights, check->topic) ? FATE_RECEIVED : FATE_UNKNOWN);
+    }
+    return MOSQ_ERR_PLUGIN_DEFER;
+}
+
+// The site's gateways ignore their own uploads, even if they subscribe to a filter that covers them.
+static enum fate fate_at(const struct sessions *sessions, const struct mosquitto *client, const char *topic) {
+    const bool is_of_site = is_gateway(client) && matches_any(sessions->limits.clients, mosquitto_client_id(client));
+    if (is_of_site || !may_read(&sessions->rights, client, topic)) return FATE_DISCARDED;
+    return is_restored(client) || is_absent(&sessions->receipts, client) ? FATE_QUEUED : FATE_RECEIVED;
+}
+
+// Returns false if the subscriber has this message in its queue already.
+static bool record_delivery(struct sessions *sessions, const struct mosquitto_evt_acl_check *check) {
+    struct receipt *receipt = receipt_of(&sessions->receipts, check);
+    if (!receipt) return true;
+    const enum fate fate = fate_at(sessions, check->client, check->topic);
+    if (fate > receipt->fate) receipt->fate = fate;
+    return fate != FATE_QUEUED || !receipt->is_repeated;
+}
+
 static int on_access(int event, void *event_data, void *user_data) {
     (void)event;
     const struct mosquitto_evt_acl_check *check = event_data;
@@ -169,10 +200,10 @@ static int on_access(int event, void *event_data, void *user_data) {
     if (check->access == MOSQ_ACL_READ && strcmp(check->topic, "$SYS/covey/stamps") == 0 && is_gateway(check->client)) {
         sessions->loss.since[LOSS_UNREPORTED] = 0;
     }
-    if (check->access == MOSQ_ACL_WRITE && refuses_message(&sessions->limits, check)) return MOSQ_ERR_ACL_DENIED;
-    if (check->access == MOSQ_ACL_WRITE || check->topic[0] == '$' || mosquitto_client_clean_session(check->client)) {
-        return MOSQ_ERR_PLUGIN_DEFER;
-    }
+    if (check->access == MOSQ_ACL_WRITE) return check_publication(sessions, check);
+    if (check->access == MOSQ_ACL_SUBSCRIBE) mark_connected(&sessions->receipts, check->client);
+    if (check->access == MOSQ_ACL_READ && !record_delivery(sessions, check)) return MOSQ_ERR_ACL_DENIED;
+    if (check->topic[0] == '$' || mosquitto_client_clean_session(check->client)) return MOSQ_ERR_PLUGIN_DEFER;
     if (check->access != MOSQ_ACL_READ) record_subscription(sessions, check);
     struct gateway *gateway = check->access == MOSQ_ACL_UNSUBSCRIBE ? NULL : find_gateway(sessions, check);
     if (gateway && check->access == MOSQ_ACL_SUBSCRIBE) {
@@ -190,7 +221,10 @@ static int on_access(int event, void *event_data, void *user_data) {
 static int on_login(int event, void *event_data, void *user_data) {
     (void)event;
     const struct mosquitto_evt_basic_auth *login = event_data;
-    if (refuses_login(&((struct sessions *)user_data)->limits, login)) return MOSQ_ERR_AUTH;
+    struct sessions *sessions = user_data;
+    if (refuses_login(&sessions->limits, login)) return MOSQ_ERR_AUTH;
+    // A new connection gets its session after the login. Those that a reload checks have theirs.
+    if (mosquitto_client_sub_count(login->client) == 0) mark_connected(&sessions->receipts, login->client);
     const bool is_restored_subscriber = is_restored(login->client) && mosquitto_client_sub_count(login->client) > 0;
     return is_restored_subscriber ? MOSQ_ERR_SUCCESS : MOSQ_ERR_PLUGIN_DEFER;
 }
@@ -200,6 +234,7 @@ static int on_reload(int event, void *event_data, void *user_data) {
     (void)event_data;
     struct sessions *sessions = user_data;
     read_sensor_limits(&sessions->limits, sessions->options.access_list);
+    load_read_rights(&sessions->rights, sessions->options.access_list, sessions->options.settings);
     return MOSQ_ERR_SUCCESS;
 }
 
@@ -207,6 +242,7 @@ static int on_disconnect(int event, void *event_data, void *user_data) {
     (void)event;
     const struct mosquitto *client = ((struct mosquitto_evt_disconnect *)event_data)->client;
     struct sessions *sessions = user_data;
+    if (mosquitto_client_sub_count(client) > 0) mark_absent(&sessions->receipts, client);
     bool was_reading = false;
     for (struct gateway *gateway = sessions->gateways; gateway < sessions->gateways + GATEWAY_LIMIT; gateway++) {
         if (gateway->state != CONNECTED || gateway->client != client) continue;
@@ -348,7 +384,8 @@ struct sessions *covey_sessions_start(mosquitto_plugin_id_t *identifier, const s
     struct options options = {0};
     for (int index = 0; index < option_count; index++) read_option(&options, given[index].key, given[index].value);
     const bool has_functions = mosquitto_client_address && mosquitto_client_clean_session && mosquitto_client_id &&
-                               mosquitto_client_sub_count && mosquitto_client_username && mosquitto_log_printf;
+                               mosquitto_client_sub_count && mosquitto_client_username && mosquitto_log_printf &&
+                               mosquitto_topic_matches_sub;
     if (!has_functions || file_size(options.settings) == 0 || lacks_access_files(options.settings)) return NULL;
     struct sessions *sessions = calloc(1, sizeof *sessions);
     if (!sessions) return NULL;
@@ -356,7 +393,7 @@ struct sessions *covey_sessions_start(mosquitto_plugin_id_t *identifier, const s
     sessions->identifier = identifier;
     sessions->options = options;
     read_loss_mark(&sessions->loss, options.database);
-    read_sensor_limits(&sessions->limits, options.access_list);
+    on_reload(MOSQ_EVT_RELOAD, NULL, sessions);
     const struct queue_size limit = options.queue_limit;
     sessions->was_database_full = reaches(file_size(options.database), limit.bytes + limit.messages * STORED_MESSAGE_BYTES);
     for (size_t index = 0; index < sizeof callbacks / sizeof *callbacks; index++) {
@@ -377,5 +414,7 @@ void covey_sessions_stop(struct sessions *sessions) {
         mosquitto_callback_unregister(sessions->identifier, callbacks[index].event, callbacks[index].function, NULL);
     }
     free_sensor_limits(&sessions->limits);
+    free_read_rights(&sessions->rights);
+    free_receipts(&sessions->receipts);
     free(sessions);
 }

@@ -107,15 +107,23 @@ extension Elements {
 }
 
 extension GatewayConfiguration {
-    /// A broker gets what it was added for. One of a supplier must neither learn other values, nor switch relays.
-    private func isOnlyOutlet(_ broker: BrokerConfiguration) -> Bool {
+    /// `true` if an upload or a notifier sends to the broker.
+    package func isOutlet(_ broker: BrokerConfiguration) -> Bool {
+        uploads.contains { $0.target.brokerUse?.broker == broker.name }
+            || monitoring.notifiers.contains { $0.target.broker == broker.name }
+    }
+
+    /// Applies the default of `publish`. The broker of a supplier or a neighbour must neither learn other values, nor
+    /// switch relays.
+    private func withDefaultPublish(_ broker: BrokerConfiguration) -> BrokerConfiguration {
         let ownHosts: [String?] = [site?.address?.host, cluster?.advertise?.host, cluster?.listen.host]
         let isOfSite: Bool = broker.isOnThisBoard || ownHosts.contains(broker.address.host)
-        guard broker.isPublishImplied, broker.control != true, !isOfSite, sources(at: broker.name).isEmpty else {
-            return false
-        }
-        return uploads.contains { $0.target.brokerUse?.broker == broker.name }
-            || monitoring.notifiers.contains { $0.target.broker == broker.name }
+        guard broker.isPublishImplied, broker.control != true, !isOfSite else { return broker }
+        var broker = broker
+        broker.isOnlyOutlet = isOutlet(broker) && sources(at: broker.name).isEmpty
+        broker.publish = !broker.isOnlyOutlet
+        broker.publishesOnlyIfLocal = broker.publish
+        return broker
     }
 
     /// Adopts the elements, and runs the checks that need all sections.
@@ -131,8 +139,9 @@ extension GatewayConfiguration {
         monitoring.alarms = elements.alarms.map(\.value)
         monitoring.controls = elements.controls.map(\.value)
         monitoring.derived = elements.derived.map(\.value)
-        for index in brokers.indices where isOnlyOutlet(brokers[index]) {
-            (brokers[index].publish, brokers[index].isOnlyOutlet) = (false, true)
+        brokers = brokers.map(withDefaultPublish)
+        if let index = brokers.firstIndex(where: { $0.name == ownBroker?.name }) {
+            brokers[index].isSetUpByCovey = true
         }
         CommandChecks(findings: findings, configuration: self).run(elements.devices)
         CommandChecks(findings: findings, configuration: self).run(controls: elements.controls)

@@ -1,5 +1,6 @@
 import ConnectorKit
 import Model
+import Posix
 import Settings
 
 extension GatewayConfiguration {
@@ -25,7 +26,7 @@ extension GatewayConfiguration {
     }
 
     private static func advice(for broker: BrokerConfiguration) -> [String] {
-        (broker.publish
+        (broker.publish && (!broker.publishesOnlyIfLocal || privateAddress(of: broker.address.host) != nil)
             ? ["  and far more for each reading's own topic: set `publish = false` in broker \(broker.name)"] : [])
             + (broker.keepAlive < .seconds(240)
                 ? ["  `keep_alive = \"8 min\"` in broker \(broker.name) saves most of its pings"] : [])

@@ -9,6 +9,9 @@ package final class BatchPublisher: Sendable {
         var finder = SizeLimitFinder()
         /// Larger messages are not tried until then, as each would cost connections.
         var learned: (bytes: Int, until: ContinuousClock.Instant)?
+        /// The last batch, if it waits for an absent subscriber at the virtual IP. The broker queues it only once, so
+        /// repeating it shows whether that subscriber is back.
+        var queued: (topic: String, payload: [UInt8])?
     }
 
     /// A poor link may have ended those connections, or the broker may get another limit.
@@ -30,7 +33,20 @@ package final class BatchPublisher: Sendable {
     }
 
     package func publish(_ payload: [UInt8], to topic: String) async -> SendOutcome {
-        await attempt(payload, to: topic).outcome(of: topic, needsSubscriber: needsSubscriber)
+        // A session does not move with the virtual IP, so the ring is the safer place to wait.
+        let deferred = SendOutcome.deferred(reason: "waiting for the subscriber of \(topic), which is not connected")
+        if let queued = state.withLock(\.queued) {
+            let outcome = await attempt(queued.payload, to: queued.topic)
+            if outcome == .onlyQueued { return deferred }
+            state.withLock { $0.queued = nil }
+            if outcome == .acknowledged, queued == (topic, payload) { return .accepted }
+        }
+        let outcome = await attempt(payload, to: topic)
+        guard outcome == .onlyQueued, link.settings.isAtVirtualIP else {
+            return outcome.outcome(of: topic, needsSubscriber: needsSubscriber)
+        }
+        state.withLock { $0.queued = (topic, payload) }
+        return deferred
     }
 
     package func attempt(_ payload: [UInt8], to topic: String) async -> PublishOutcome {
@@ -41,12 +57,12 @@ package final class BatchPublisher: Sendable {
             return .tooLarge("the broker closes the connection for messages of more than \(learned.bytes) bytes")
         }
         let before = link.status
-        let outcome = await link.publish(topic: topic, payload: payload)
+        let outcome = await link.publish(topic: topic, payload: payload, needsSubscriber: needsSubscriber)
         guard before.state == .connected else { return explained(outcome) }
         meter.add(sent: payload.count + topic.utf8.count + Self.headerBytes, received: Self.headerBytes)
         let result = state.withLock { state -> PublishOutcome in
             switch outcome {
-            case .acknowledged, .noSubscriber: state.finder.acknowledged(bytes: payload.count)
+            case .acknowledged, .noSubscriber, .onlyQueued: state.finder.acknowledged(bytes: payload.count)
             case .disconnected:
                 guard let limit = state.finder.closed(connection: before.connects, underMessageOf: payload.count) else {
                     break

@@ -6,11 +6,11 @@ extension PublishOutcome {
     package func outcome(of topic: String, needsSubscriber: Bool) -> SendOutcome {
         let reason: String
         switch self {
-        case .acknowledged: return .accepted
+        case .acknowledged, .onlyQueued: return .accepted
         case .noSubscriber:
             guard needsSubscriber else { return .accepted }
             reason =
-                "no subscriber for \(topic), the broker discards the message: start the subscriber, or set "
+                "no subscriber for \(topic), the broker discards the message: start a subscriber whose login may read it, or set "
                 + "require_subscriber = false if the broker itself processes the messages"
         case .tooLarge(let text): return .tooLarge(reason: text)
         case .invalid(let text): return .refused(reason: text)

@@ -46,6 +46,10 @@ package struct BrokerSettings: Hashable, Sendable {
     package var commitWindow = Duration.seconds(1)
     package var version = MQTTVersion.automatic
     package var reconnect = ReconnectSettings()
+    /// `true` for a mosquitto that Covey has set up, which may be asked what has become of a message.
+    package var isSetUpByCovey: Bool = false
+    /// `true` if ``host`` is a site's virtual IP, which can move to another broker.
+    package var isAtVirtualIP: Bool = false
 
     package init(name: String, host: String, port: Int = 1883, tls: TLSFiles? = nil, clientID: String) {
         self.name = name

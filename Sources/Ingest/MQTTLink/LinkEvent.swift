@@ -117,6 +117,8 @@ package enum LinkEvent: Hashable, Sendable {
     case silent(Duration)
     /// The first message after ``silent(_:)``.
     case silenceEnded
+    /// The broker gets none of the gateway's own topics. See ``PublishLink/Presence/isLocalOnly``.
+    case outsideLocalNetwork
     /// A batch was acknowledged. `window`: time from its first message to the acknowledgement; `commit`: the part of it
     /// that was needed to make the batch durable.
     case batch(count: Int, reason: CloseReason, window: Duration, commit: Duration)

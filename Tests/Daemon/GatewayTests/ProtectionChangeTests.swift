@@ -24,6 +24,16 @@ import Testing
         try GatewayConfiguration.load(text: text, path: "/covey.toml", files: .none).get()
     }
 
+    @Test func `a site keeps the queue of a board's own gateway for a week, and its stamps everywhere as long`() throws
+    {
+        let site = try load("site.address = '10.0.0.50'\ncluster.key_file = 'key'").reading(peers: [
+            ("east", "10.0.0.3")
+        ])
+        #expect(site.brokers.map(\.sessionExpiry) == [.seconds(7 * 86_400), .seconds(3600)])
+        #expect(site.brokers.allSatisfy { $0.longestSession == .seconds(7 * 86_400) })
+        #expect(site.brokers.allSatisfy { $0.settings(commitWindow: .zero).version == .version5 })
+    }
+
     @Test func `the broker of a board that has left is disconnected`() throws {
         let site = try load(
             "site.address = '10.0.0.50'\ncluster.key_file = 'key'\n[[device]]\nid = 'a'\ndriver = 'mqtt'\ntopic = 'a'\ndecoder = 'json'"

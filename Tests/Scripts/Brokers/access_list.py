@@ -66,6 +66,7 @@ def arrives(user, topic, payload="probe"):
 until("the plugin has the limits", lambda: not arrives("sensor", "cmnd/pump/POWER"))
 assert not any(arrives("sensor", f"cmnd/{topic}") for topic in ["pump/Backlog", "tasmotas/POWER", "DVES_00A1B2_fb/POWER"])
 assert arrives("sensor", "cmnd/lamp/POWER") and arrives("operator", "cmnd/pump/POWER") and arrives("sensor", "cmnd/pump/POWER", "")
+assert not arrives("sensor", "cmnd/pump/TimedPower1", "") and not arrives("sensor", "cmnd/tasmotas/Restart", "")
 until("the gateway names the client", lambda: not arrives("sensor", "cmnd/pump/POWER") and "clients-refused" in board.conditions())
 will = ["--will-topic", "cmnd/pump/POWER", "--will-payload", "ON", "-t", "cmnd/lamp/POWER", "-l", "-i", "dying"]
 with subprocess.Popen(["mosquitto_pub", "-h", board.host, "-u", "sensor", "-P", PASSWORD, *will], stdin=subprocess.PIPE, bufsize=0) as dying:

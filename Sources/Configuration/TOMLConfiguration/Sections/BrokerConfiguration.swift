@@ -6,6 +6,8 @@ package import Settings
 
 /// One `[[broker]]`.
 package struct BrokerConfiguration: Hashable, Sendable {
+    static let defaultSessionExpiry: Duration = .seconds(7 * 86_400)
+
     package var name: String
     package var address: HostPort
     /// `nil` for a URL with `mqtt://`.
@@ -34,6 +36,10 @@ package struct BrokerConfiguration: Hashable, Sendable {
     var isPublishImplied: Bool = false
     /// `true` if it gets nothing but the messages of its uploads and notifiers, as it has no other use.
     package internal(set) var isOnlyOutlet: Bool = false
+    /// `true` if ``publish`` and ``control`` hold only while its host is in the local network.
+    package internal(set) var publishesOnlyIfLocal: Bool = false
+    /// `true` for the mosquitto that Covey has set up on this board, or on another one of the site.
+    var isSetUpByCovey: Bool = false
     /// `true` if the gateways of a cluster share the processing of this broker's messages.
     package var shared: Bool
     /// `nil` for the default; see ``GatewayConfiguration/hasControlTopics(at:)``.
@@ -110,7 +116,7 @@ extension BrokerConfiguration {
         )
         // A session of less than a minute would not survive a restart.
         sessionExpiry = table.value(
-            "session_expiry", .duration(.seconds(60) ... .seconds(365 * 86_400)), default: .seconds(7 * 86_400),
+            "session_expiry", .duration(.seconds(60) ... .seconds(365 * 86_400)), default: Self.defaultSessionExpiry,
             inSite: true,
             "How long an MQTT 5 broker keeps messages while the gateway is offline.")
         // Below 10, almost every message would need its own sync.
@@ -127,7 +133,9 @@ extension BrokerConfiguration {
         silentAlarm = silence == .zero ? nil : silence
         let declared: Bool? = table.optional(
             "publish", .flag,
-            unset: "`true`, unless the broker is on another machine and only uploads or notifiers use it", inSite: true,
+            unset:
+                "`true` in the local network, unless the broker is on another machine and only uploads or notifiers use it",
+            inSite: true,
             "Publishes the retained topics `covey/GATEWAY/status` and `covey/GATEWAY/DEVICE/METRIC`.")
         publish = declared ?? true
         isPublishImplied = declared == nil
@@ -189,7 +197,8 @@ extension BrokerConfiguration {
         settings.receiveMaximum = receiveMaximum
         settings.silentAlarm = silentAlarm
         settings.commitWindow = window
-        settings.version = version
+        settings.version = isSetUpByCovey && version == .automatic ? .version5 : version
+        settings.isSetUpByCovey = isSetUpByCovey
         settings.reconnect.localCap = .seconds(2)
         guard let siteAddress else { return settings }
         settings.reconnect.base = .milliseconds(250)
@@ -197,6 +206,7 @@ extension BrokerConfiguration {
         settings.reconnect.connectTimeout = .seconds(3)
         if publishes {
             settings.host = siteAddress
+            settings.isAtVirtualIP = true
             settings.keepAlive = .seconds(5)
         }
         return settings

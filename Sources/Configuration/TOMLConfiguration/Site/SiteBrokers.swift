@@ -14,14 +14,16 @@ extension BrokerConfiguration {
             clientID: "covey-\(gateway)", publishClientID: "covey-\(gateway)-publish", version: .automatic,
             // A board that has lost its power closes no connection.
             keepAlive: .seconds(10),
-            // The others read the broker meanwhile, and its queue for a dead board takes memory.
-            sessionExpiry: .seconds(3600), receiveMaximum: 4096, silentAlarm: .seconds(600), publish: true,
+            sessionExpiry: Self.defaultSessionExpiry, receiveMaximum: 4096, silentAlarm: .seconds(600), publish: true,
             shared: true,
             siteAddress: site.host)
     }
 
     /// `true` for the broker of another board of the site.
     package var isOfPeer: Bool { name != feed }
+
+    /// The longest time for which the broker keeps messages for any gateway, which may then deliver them.
+    package var longestSession: Duration { siteAddress == nil ? sessionExpiry : Self.defaultSessionExpiry }
 
     /// The name by which devices refer to it. All brokers behind the site's address are one feed.
     package var feed: String { Self.feed(of: name) }
@@ -49,6 +51,8 @@ extension GatewayConfiguration {
             broker.name = BrokerConfiguration.name(ofPeer: name)
             broker.address.host = host
             broker.publish = false
+            // Its own gateway reads it meanwhile, and its queue for a dead board takes memory.
+            broker.sessionExpiry = .seconds(3600)
             configuration.brokers.append(broker)
         }
         return configuration

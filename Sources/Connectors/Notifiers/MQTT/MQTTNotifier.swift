@@ -34,7 +34,9 @@ struct MQTTNotifier: NotifierConnector {
 
     func send(_ notification: NotificationContent, _ context: SinkContext) async -> NotifierAnswer {
         let link = broker.flatMap { context.publishers[$0] }
-        let published = await link?.publish(topic: target, payload: notification.json) ?? .cancelled
+        let published =
+            await link?.publish(topic: target, payload: notification.json, needsSubscriber: needsSubscriber ?? true)
+            ?? .cancelled
         let outcome = published.outcome(of: target, needsSubscriber: needsSubscriber ?? true)
         guard case .noSubscriber = published, needsSubscriber == nil else { return NotifierAnswer(outcome) }
         return NotifierAnswer(outcome, doubt: .noSubscriber)

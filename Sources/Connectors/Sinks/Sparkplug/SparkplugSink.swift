@@ -226,8 +226,8 @@ package actor SparkplugSink: SessionSink {
         let topic = levels.map(\.asTopicLevel).joined(separator: "/")
         let payload = SparkplugPayload(time: context.now(), sequence: UInt64(sequence), metrics: metrics)
         sequence &+= 1
-        let outcome = await link.publish(topic: topic, payload: payload.encoded).outcome(
-            of: topic, needsSubscriber: needsSubscriber)
+        let outcome = await link.publish(topic: topic, payload: payload.encoded, needsSubscriber: needsSubscriber)
+            .outcome(of: topic, needsSubscriber: needsSubscriber)
         guard outcome == .accepted else { throw Failure(outcome: outcome) }
     }
 

@@ -48,16 +48,18 @@ struct BrokerDispatcher: Sendable {
     }
 
     func listen() {
-        var filters = Set(actuators.values.flatMap(\.output.topics)).sorted()
+        var filters = [String]()
         var orders = acceptsOrders ? addressees.map { "\(commandPrefix($0))#" } : []
         if !buckets.isEmpty || acceptsOrders && site != nil { filters.append(online.filter) }
         if !buckets.isEmpty {
             filters += buckets.map(\.filter)
             orders.append("\(setPrefix)#")
         }
-        link.listen(
-            PublishLink.Listener(
-                filters: filters, orderFilters: orders, message: receive, notReadyReason: setNotReadyReason))
+        var listener = PublishLink.Listener(
+            filters: Set(actuators.values.flatMap(\.output.topics)).sorted(), orderFilters: orders, message: receive,
+            notReadyReason: setNotReadyReason)
+        listener.ownFilters = filters
+        link.listen(listener)
     }
 
     private func setNotReadyReason(_ reason: String?) {
@@ -72,7 +74,7 @@ struct BrokerDispatcher: Sendable {
     private func receive(_ message: Message) {
         let topic = BucketKey(message.topic)
         let addressee = addressees.first { topic.hasPrefix(commandPrefix($0)) }
-        guard acceptsOrders, addressee != nil || topic.hasPrefix(setPrefix) else {
+        guard acceptsOrders, !link.isWithholding, addressee != nil || topic.hasPrefix(setPrefix) else {
             online.observe(message)
             for bucket in buckets { bucket.observe(message) }
             for (device, actuator) in actuators {

@@ -60,7 +60,10 @@ struct HealthReporter {
     private func publish(_ report: HealthRecord, of site: String, at brokers: [BrokerConfiguration]) {
         guard duties.machine.presentPeers.allSatisfy({ $0 > context.name }) else { return }
         for broker in brokers {
-            context.publishers[broker.name]?.offerLatest(
+            guard let link = context.publishers[broker.name],
+                link.presence != nil || context.configuration.isOutlet(broker)
+            else { continue }
+            link.offerLatest(
                 topic: broker.topicRoot + "covey/\(site.asTopicLevel)/health",
                 payload: report.json(site: site, at: context.clock.timestamp.wall))
         }

@@ -127,7 +127,7 @@ extension Gateway {
             publishers[name] = nil
         }
         for broker in new.publishingBrokers {
-            if let link = old[broker.name], link.presence == broker.presence(of: new.gateway.name) {
+            if let link = old[broker.name], link.configuredPresence == broker.presence(of: new.gateway.name) {
                 if link.replace(new.settings(of: broker, commitWindow: new.storage.commitWindow, publishes: true)) {
                     changed.insert(broker.name)
                 }

@@ -32,7 +32,7 @@ extension Gateway {
             }
             group.addTask { await topics.publishDueValues() }
             group.addTask { try await topics.clearBrokerOfStandby() }
-            group.addTask { await withheld.run(site.surroundings.configurationChanges()) }
+            group.addTask { await withheld.run() }
             group.addTask { try await self.follow(withheld.ownBrokers) { await self.readAgain(for: "address") } }
             try await group.next()
             group.cancelAll()

@@ -1,5 +1,6 @@
 import ConnectorKit
 import GatewaySetup
+import MQTTLink
 import Model
 import Rules
 import Synchronization
@@ -23,7 +24,7 @@ extension GatewayContext {
     func remoteControls(of upload: UploadConfiguration, isForSite: Bool) async -> [RemoteControl] {
         let configuration: GatewayConfiguration = configuration
         guard let broker = configuration.brokers.first(where: { $0.name == upload.target.sessionBroker }),
-            configuration.hasControlTopics(at: broker)
+            configuration.hasControlTopics(at: broker), publishers[broker.name]?.isWithholding != true
         else { return [] }
         let hasTwoSessions: Bool = configuration.duty(of: upload) != nil
         func topic(of device: DeviceID, isOfSite: Bool) -> String {

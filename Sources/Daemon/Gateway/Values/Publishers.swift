@@ -51,6 +51,9 @@ final class Publishers: Sendable {
 
 extension BrokerConfiguration {
     func presence(of gateway: String) -> PublishLink.Presence? {
-        publish ? LocalTopics.presence(gateway, root: topicRoot) : nil
+        guard publish else { return nil }
+        var presence = LocalTopics.presence(gateway, root: topicRoot)
+        presence.isLocalOnly = publishesOnlyIfLocal
+        return presence
     }
 }

@@ -8,8 +8,8 @@ import Settings
 import Supervision
 import TOMLConfiguration
 
-/// Deletes the gateway's retained topics at the brokers that only get uploads and notifications. They may be left from
-/// a time in which devices were read there, and would look current for ever. It costs a connection only once.
+/// Deletes the gateway's retained topics at the brokers that do not get them by default. They may be left from
+/// an earlier configuration or version, and would look current for ever. It costs a connection only once.
 struct WithheldTopics: Sendable {
     private static let prefix: String = "withheld/"
     /// A broker may refuse the further connection for ever, and may be behind a SIM card.
@@ -20,22 +20,30 @@ struct WithheldTopics: Sendable {
     /// Gets a message if such a broker turns out to be on this board, whose address has come after the start.
     let ownBrokers: Mailbox<Void> = Mailbox(capacity: 1, overflow: .dropNewest)
 
-    func run(_ changes: Changes) async {
+    func run() async {
         var failures: Int = 0
-        while await changes.next(
-            every: failures == 0 ? nil : Self.pauses.lowerBound.doubled(failures - 1, upTo: Self.pauses.upperBound))
-        {
+        var retry: MonotonicInstant?
+        var edition: Int?
+        let changes = Changes(of: [context.live.changes, context.publishers.changes], clock: context.clock)
+        while await changes.next(until: retry) {
+            // The connections of other brokers must not shorten the pause.
+            let isReloaded = exchange(&edition, with: context.live.edition) != context.live.edition
+            if let retry, context.clock.now < retry, !isReloaded { continue }
             failures = await clearAll() ? 0 : failures + 1
+            let pause = Self.pauses.lowerBound.doubled(max(failures - 1, 0), upTo: Self.pauses.upperBound)
+            retry = failures == 0 ? nil : context.clock.now.advanced(by: pause)
         }
     }
 
     /// Returns `false` if a broker must be tried again.
     private func clearAll() async -> Bool {
-        let brokers: [BrokerConfiguration] = context.configuration.brokers.filter(\.isOnlyOutlet)
+        let links = context.publishers.all
+        let brokers = context.configuration.brokers.filter { $0.isOnlyOutlet || links[$0.name]?.isWithholding == true }
         let cleared: Set<String> = Set(store.scan(.identity, prefix: Self.prefix).map(\.key))
         store.apply(cleared.subtracting(brokers.map(Self.key)).map { .delete(.identity, key: $0) })
         var isDone: Bool = true
         for broker in brokers where !cleared.contains(Self.key(of: broker)) {
+            guard broker.isOnlyOutlet || links[broker.name]?.isOutside == true else { continue }
             if broker.isOnThisBoard {
                 ownBrokers.offer(())
             } else if await clear(broker) {

@@ -167,7 +167,7 @@ extension LossPeriod {
     fileprivate var remedy: String {
         switch cause {
         case .sessionLost:
-            "set persistence true and autosave_interval 60 at the broker, and keep outages shorter than session_expiry"
+            "set persistence true and autosave_interval 60 at the broker, and keep outages shorter than the session, which lasts seven days by default"
         case .queueEndsEarly: "keep the gateway running: the broker's queue is limited, and is saved only at intervals"
         }
     }

@@ -10,6 +10,8 @@ extension PublishLink {
     package struct Listener: Sendable {
         let filters: [String]
         let orderFilters: [String]
+        /// Further filters like `filters`, for the gateways' own topics. They and the orders may be withheld.
+        package var ownFilters: [String] = []
         /// Longer payloads are cut after one more byte.
         package var payloadBytes = Limits.payloadBytes
         /// With 0, no message comes twice.

@@ -43,6 +43,8 @@ package final class PublishLink: Sendable {
 
         /// What precedes this topic, and all others of the gateway's own at this broker.
         package let root: String
+        /// `true` if all of these topics are withheld from a broker outside the local network.
+        package var isLocalOnly: Bool = false
 
         package init(root: String = "", topic: String, online: [UInt8], offline: [UInt8]) {
             self.root = root
@@ -78,6 +80,8 @@ package final class PublishLink: Sendable {
         var settings: BrokerSettings
         var listener: Listener?
         var mustReconnect = false
+        /// `nil` until the broker's name is resolved.
+        var isBrokerLocal: Bool?
         var unsent: [(topic: String, payload: [UInt8], deadline: MonotonicInstant?)] = []
     }
 
@@ -85,7 +89,7 @@ package final class PublishLink: Sendable {
     /// have found them yet. By the end, a peer that died with the broker counts as dead.
     package static let repairPeriod = Duration.seconds(15)...Duration.seconds(120)
 
-    package let presence: Presence?
+    package let configuredPresence: Presence?
     /// The last will of a link without presence, from the number of earlier connections.
     let will: (@Sendable (UInt64) -> Message)?
     /// Makes the password of each connection, for one that expires.
@@ -103,7 +107,7 @@ package final class PublishLink: Sendable {
         password: (@Sendable () -> String)? = nil, limits: PublishLimits = PublishLimits(), seed: UInt64,
         events: @escaping @Sendable (LinkEvent) -> Void
     ) {
-        self.presence = presence
+        configuredPresence = presence
         self.will = will
         self.password = password
         self.seed = seed
@@ -111,10 +115,21 @@ package final class PublishLink: Sendable {
         shared = Mutex(Shared(queue: PublishQueue(limits: limits), settings: settings))
     }
 
-    /// See ``Presence/root``.
-    package var topicRoot: String { presence?.root ?? "" }
+    /// `nil` if the broker does not get the gateway's own topics, or may not get them yet.
+    package var presence: Presence? { isWithholding ? nil : configuredPresence }
 
-    var settings: BrokerSettings { shared.withLock { $0.settings } }
+    /// `true` if the gateway's own topics need a local broker, and this one is not known to be local.
+    package var isWithholding: Bool {
+        configuredPresence?.isLocalOnly == true && shared.withLock { $0.isBrokerLocal != true }
+    }
+
+    /// `true` if that broker has turned out to be outside the local network.
+    package var isOutside: Bool { shared.withLock { $0.isBrokerLocal == false } }
+
+    /// See ``Presence/root``.
+    package var topicRoot: String { configuredPresence?.root ?? "" }
+
+    package var settings: BrokerSettings { shared.withLock { $0.settings } }
 
     /// Sets the settings of the next ``run(heartbeat:)``. Returns `true` if they differ from the current ones.
     package func replace(_ settings: BrokerSettings) -> Bool {

@@ -28,6 +28,8 @@ package enum PublishOutcome: Hashable, Sendable {
     case acknowledged
     /// The broker discarded the message because its topic has no subscriber. Only MQTT 5 reports this.
     case noSubscriber
+    /// The message waits in a persistent session, and no subscriber is connected. Only Covey's brokers report this.
+    case onlyQueued
     /// The message is larger than the broker accepts.
     case tooLarge(String)
     /// The message is not valid, or the broker refused it, so that a retry would fail too. The text is the reason.
@@ -187,6 +189,16 @@ struct PublishQueue: Sendable {
     mutating func sent(_ item: Item, messageID: Int32) {
         lastSent += 1
         inFlight[messageID] = (lastSent, item)
+    }
+
+    func topic(ofMessage messageID: Int32) -> String? { inFlight[messageID]?.item.topic }
+
+    mutating func discardRetainedValues() {
+        latest = [:]
+        latestOrder = []
+        overdue = []
+        events = []
+        eventCounts = [:]
     }
 
     /// Handles the broker's acknowledgement. Returns the ticket of the caller, if it still waits.

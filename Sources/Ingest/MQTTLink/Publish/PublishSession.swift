@@ -4,6 +4,7 @@ import Devices
 import Environment
 import Glibc
 import Model
+import Posix
 import Synchronization
 import Threads
 import Uploads
@@ -38,7 +39,7 @@ final class PublishSession: ConnectionOwner {
         self.thread = thread
         settings = link.settings
         listener = link.shared.withLock { $0.listener }
-        attempts = Attempts(settings, seed: link.seed)
+        attempts = Attempts(settings, seed: link.seed, lastVersion: link.status.version)
     }
 
     func run() throws {
@@ -69,13 +70,24 @@ final class PublishSession: ConnectionOwner {
         }
         link.events(.connecting(attempt: attempts.next))
         do {
-            try attempts.connect(on: thread, prepare: prepare)
+            try attempts.connect(on: thread, resolved: locateBroker, prepare: prepare)
         } catch {
             guard case .failure(let failure) = error, failure.code == .retain, mayRetain else { throw error }
             mayRetain = false
-            try attempts.connect(on: thread, prepare: prepare)
+            try attempts.connect(on: thread, resolved: locateBroker, prepare: prepare)
         }
         connection?.listenToLog(false)
+    }
+
+    /// A name may lead elsewhere at each connection, and at a boot nowhere. So the configuration cannot decide this.
+    private func locateBroker(at addresses: [String]) {
+        guard link.configuredPresence?.isLocalOnly == true else { return }
+        let isLocal = addresses.contains { privateAddress(of: $0) != nil || LocalNetwork.isOwn($0) }
+        let wasLocal = link.shared.withLock { shared in
+            if !isLocal, shared.isBrokerLocal == true { shared.queue.discardRetainedValues() }
+            return exchange(&shared.isBrokerLocal, with: isLocal)
+        }
+        if !isLocal, wasLocal != false { link.events(.outsideLocalNetwork) }
     }
 
     private func prepare(_ version: MQTTVersion) throws(LinkEnd) -> Connection {
@@ -150,7 +162,7 @@ final class PublishSession: ConnectionOwner {
     private func subscribe(_ connection: Connection) {
         guard let listener else { return }
         subscribing = [:]
-        for filter in listener.filters + listener.orderFilters {
+        for filter in listener.filters + (link.isWithholding ? [] : listener.ownFilters + listener.orderFilters) {
             let keepsRetainFlag = listener.orderFilters.contains(filter)
             switch connection.subscribe(filter, qos: listener.qos, keepsRetainFlag: keepsRetainFlag) {
             case .success(let messageID): subscribing[messageID] = filter
@@ -289,7 +301,9 @@ final class PublishSession: ConnectionOwner {
         if messageID == offlineMessageID { offlineMessageID = nil }
         let isAccepted = code < 128
         let ticket = link.shared.withLock { shared in
-            if isAccepted { shared.status.acknowledged += 1 } else { shared.status.refused += 1 }
+            if shared.queue.topic(ofMessage: messageID)?.hasPrefix(PublishLink.questionPrefix) != true {
+                if isAccepted { shared.status.acknowledged += 1 } else { shared.status.refused += 1 }
+            }
             return shared.queue.acknowledged(messageID: messageID)
         }
         guard let ticket else { return }

@@ -109,7 +109,7 @@ final class StateTopics: Sendable {
     }
 
     private func publish(_ keys: [BucketKey], evenIfRetained: Bool = false) {
-        guard isServer, link.status.state == .connected else { return }
+        guard isServer, link.status.state == .connected, !link.isWithholding else { return }
         state.withLock { state in
             for key in keys {
                 let payload = bucket.view[key].map(Self.payload) ?? []

@@ -91,6 +91,11 @@ extension LimitedLog {
                 self.line(
                     .warning, source: "broker \(name) silent",
                     "broker \(name): connected, but silent for \(duration.text)")
+            case .outsideLocalNetwork:
+                self.line(
+                    .notice, source: "broker \(name) outside",
+                    "broker \(name): it is outside the local network, so it gets no covey/… topics and gives no commands; publish = true allows that"
+                )
             case .silenceEnded:
                 self.line(.notice, source: "broker \(name) heard", "broker \(name): receiving messages again")
             }

@@ -73,7 +73,7 @@ actor SharedReader {
         let nowhere = BrokerLocation(id: BrokerID(host: "", port: 0), text: "", port: 0, usesTLS: false)
         self.locate = locate ?? { _ in nowhere }
         var settings = settings
-        settings.sessionExpiry = configured.sessionExpiry
+        settings.sessionExpiry = configured.longestSession
         broker = SharedBroker(
             location: self.locate([]), node: node, reporter: Self.randomNumber(), isShared: isShared,
             saved: await gateway.read { $0.savedStamps(of: key) }, settings: settings)
