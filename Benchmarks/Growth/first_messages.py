@@ -48,7 +48,7 @@ def wait_until_quiet(gateway: Daemon) -> None:
     until("the gateway is idle", is_quiet)
 
 
-def measure(program: str, devices: int, prefix: list[str]) -> Result:
+def measure(program: str, devices: int, prefix: list[str], settings: str = "") -> Result:
     """The times are seconds. It watches through the broker, as a status of thousands of devices would be part of the cost."""
     with tempfile.TemporaryDirectory(prefix="covey-growth-", dir="/var/tmp") as name:
         folder, port = pathlib.Path(name), free_port()
@@ -59,6 +59,7 @@ def measure(program: str, devices: int, prefix: list[str]) -> Result:
         freezer = until("the broker runs", lambda: connect(port, "freezer"))
         gateway = Daemon(folder, f"""
             storage.ring_size = "32 MiB"
+            {settings}
             broker = [{{ name = "local", url = "mqtt://127.0.0.1:{port}", keep_alive = "10 s" }}]
             device = [{{ id = "{{device}}", driver = "mqtt", topic = "sensors/{{device}}", decoder = "json" }}]
             upload = [{{ name = "all", sink = "file", path = "{folder}/readings.jsonl" }}]
@@ -93,8 +94,12 @@ def measure(program: str, devices: int, prefix: list[str]) -> Result:
 def compare(program: str, prefix: list[str] | None = None) -> None:
     """`prefix` is a command that runs the gateway, for example with a CPU quota."""
     resource.setrlimit(resource.RLIMIT_NOFILE, (16384, 16384))
-    results = {devices: measure(program, devices, prefix or []) for devices in (400, 4000)}
-    print(f"| {TITLE} | CPU time, s | all uploaded after, s | alarm after, s | reconnections |\n|---|---:|---:|---:|---:|")
-    for devices, result in results.items():
-        print(f"| {devices:,} devices | {result.cpu:.2f} | {result.stored_after:.1f} | {result.alarm_after:.1f} | {result.reconnections} |")
-    print(f"\nTen times the devices cost {results[4000].cpu / results[400].cpu:.1f} times the CPU time.\n", flush=True)
+    print(f"| {TITLE} | CPU time, s | to a tenth of the devices | all uploaded after, s | alarm after, s | reconnections |")
+    print("|---|---:|---:|---:|---:|---:|")
+    # Hourly statistics begin at once for many readings, and only after a minute for few. That is after the measurement.
+    for title, settings in {"devices": "", "devices, without statistics": 'storage.statistics_keep = "off"'}.items():
+        few, many = (measure(program, devices, prefix or [], settings) for devices in (400, 4000))
+        for name, result, ratio in (("400", few, ""), ("4,000", many, f"{many.cpu / few.cpu:.1f}")):
+            times = f"{result.stored_after:.1f} | {result.alarm_after:.1f}"
+            print(f"| {name} {title} | {result.cpu:.2f} | {ratio} | {times} | {result.reconnections} |", flush=True)
+    print()

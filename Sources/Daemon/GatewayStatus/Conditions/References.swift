@@ -38,19 +38,23 @@ package struct References {
         self.retired = retired
         // A name that several senders have had gets no more readings.
         let divided = Set(latest.flatMap { Self.undivided($0.series) })
-        series = latest.map(\.series).filter { !divided.contains($0.description) }
+        series = latest.map(\.series).filter { divided.isEmpty || !divided.contains($0.description) }
         self.heard = heard.filter { !divided.contains($0.description) }
         // Rules read the numbers in a sibling.
-        let numeric = Set(latest.compactMap { Sibling.number.metric(of: $0.series.description) })
+        let numeric = Set(
+            latest.compactMap { reading in
+                Sibling.number.metric(of: reading.series.metric).map { "\(reading.series.device)/\($0)" }
+            })
         let words = latest.filter { $0.value.asNumber == nil && !numeric.contains($0.series.description) }
         texts = Dictionary(words.map { ($0.series, $0.value) }) { $1 }
-        booleans = Set(latest.filter { [.flag(true), .flag(false)].contains($0.value) }.map(\.series))
+        booleans = Set(latest.filter { $0.value == .flag(true) || $0.value == .flag(false) }.map(\.series))
     }
 
     /// The names that a series with `@IDENTITY` has had before.
     private static func undivided(_ series: Series) -> [String] {
         let device = series.device.rawValue
         let metric = series.metric
+        guard device.utf8.contains(UInt8(ascii: "@")) || metric.utf8.contains(UInt8(ascii: "@")) else { return [] }
         let former = [
             device.lastIndex(of: "@").map { "\(device[..<$0])/\(metric)" },
             metric.lastIndex(of: "@").map { "\(device)/\(metric[..<$0])" },
