@@ -5,9 +5,9 @@ import Environment
 /// Such a sink usually counts requests. So for a while it gets one request at a time, and a partial one waits longer
 /// for more readings.
 ///
-/// A few sinks count readings instead, and would refuse a full request for ever. So a size must prove itself: the
-/// request after a pause is as large as the largest accepted one, or twice that, but not twice in a row. The choice is
-/// random, because any fixed pattern can fall in step with the sink's limit.
+/// A few sinks count readings instead, and would refuse a full request for ever. So the request after a pause has a
+/// size that the sink has accepted, which halves with each failure from the third in a row. Or it tries a larger size,
+/// but not twice in a row. The choice is random, because any fixed pattern can fall in step with the sink's limit.
 struct RateLimit: Sendable {
     /// The time from the end of a pause until the upload returns to its usual pace.
     static let duration: Duration = .seconds(30)
@@ -16,24 +16,32 @@ struct RateLimit: Sendable {
 
     /// The most readings in the next request.
     private(set) var readings: Int = .max
-    private var largestAccepted: Int
+    private let smallest: Int
+    /// The largest accepted size since the requests last had to shrink.
+    private var proven: Int
+    private var largestAccepted: Int = 0
     /// `true` if the last pause has chosen the larger size, and nothing was accepted since.
-    private var hasDoubled: Bool = false
+    private var isTryingMore: Bool = false
     private var end: MonotonicInstant?
 
-    init(_ settings: UploadSettings) { largestAccepted = settings.smallestWindow }
+    init(_ settings: UploadSettings) {
+        smallest = settings.smallestWindow
+        proven = smallest
+    }
 
     func applies(at now: MonotonicInstant) -> Bool { end.map { now < $0 } ?? false }
 
     mutating func accepted(_ count: Int) {
         largestAccepted = max(largestAccepted, count)
+        proven = max(min(proven, readings), count)
         readings = max(readings, 2 * count)
-        hasDoubled = false
+        isTryingMore = false
     }
 
-    mutating func paused(until retry: MonotonicInstant, using rng: inout some RandomNumberGenerator) {
+    /// - Parameter failures: Those in a row, with this one.
+    mutating func paused(until retry: MonotonicInstant, failures: Int, using rng: inout some RandomNumberGenerator) {
         end = retry.advanced(by: Self.duration)
-        hasDoubled = !hasDoubled && Bool.random(using: &rng)
-        readings = hasDoubled ? 2 * largestAccepted : largestAccepted
+        isTryingMore = !isTryingMore && Bool.random(using: &rng)
+        readings = isTryingMore ? max(2 * proven, largestAccepted) : max(proven >> max(failures - 2, 0), smallest)
     }
 }

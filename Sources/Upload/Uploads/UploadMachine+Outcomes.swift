@@ -215,7 +215,9 @@ extension UploadMachine {
             return
         }
         pause(reason, retryAfter: retryAfter, epoch: epoch, opens: false, now: now, using: &rng, &out)
-        if retryAfter != nil { rateLimit.paused(until: breaker.retryAt ?? now, using: &rng) }
+        if retryAfter != nil {
+            rateLimit.paused(until: breaker.retryAt ?? now, failures: breaker.failures, using: &rng)
+        }
     }
 
     private mutating func pause(

@@ -12,8 +12,8 @@ import Testing
             $0.initialWindow = UploadSettings().initialWindow
         }
         var end: UInt64
-        let perSecond: Double
-        let burst: Double
+        var perSecond: Double
+        var burst: Double
         var countsReadings = false
         var admitted: [SendRequest] = []
         private var tokens = 0.0
@@ -56,6 +56,15 @@ import Testing
     @Test func `a sink that limits readings gets requests that fit`() {
         var site = Site(backlog: 5_000, perSecond: 200, burst: 200)
         site.countsReadings = true
+        site.run(300)
+        #expect(site.pending < 1024)
+    }
+
+    @Test func `requests shrink when a sink begins to limit readings`() {
+        var site = Site(backlog: 5_000, perSecond: 100, burst: 100)
+        site.run(5)
+        (site.countsReadings, site.burst) = (true, 200)
+        site.end += 2_000
         site.run(300)
         #expect(site.pending < 1024)
     }
