@@ -70,7 +70,11 @@ static void read_access_list(struct read_rights *rights, FILE *file) {
 // A bridge has lines `topic PATTERN [out|in|both [QOS [LOCAL-PREFIX REMOTE-PREFIX]]]`, in which `""` is an empty word.
 static void read_bridges(struct read_rights *rights, const char *path) {
     FILE *file = fopen(path, "re");
-    if (!file) return;
+    // mosquitto has read it as root. A file that only root may read has a password, which is likely that of a bridge.
+    if (!file) {
+        add_pattern(&rights->bridged, "#", "");
+        return;
+    }
     char line[1024];
     while (fgets(line, sizeof line, file)) {
         char pattern[512], direction[8] = "out", prefix[512] = "", filter[1024];

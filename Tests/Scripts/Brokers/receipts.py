@@ -5,7 +5,7 @@ import signal
 import subprocess
 
 from boards import METER, OUTSIDE, OWN_BROKER, PASSWORD, Board
-from gateways import Broker, until
+from gateways import Broker, start, until
 from subscribers import TOPIC, UPLOAD, Subscriber, upload_of
 
 board = Board(OWN_BROKER + METER + UPLOAD + 'linger = "0 s"\n', window="50 ms").set_up()
@@ -62,4 +62,13 @@ blind = [subscribe("sensor", "#")]
 send()
 wait_until_uploaded()
 until("the bridge forwards the batch", lambda: "north/batches" in dict(centre.messages))
+
+# Debian starts mosquitto as root, so it can read a file that its plugin cannot.
+(files / "conf.d/bridge.conf").chmod(0o600)
+board.stop("mosquitto")
+board.services["mosquitto"] = start(*board.enter, "/usr/sbin/mosquitto", "-c", "/etc/mosquitto/mosquitto.conf", stderr=subprocess.DEVNULL)
+board.wait_for_broker()
+blind = [subscribe("sensor", "#")]
+send()
+wait_until_uploaded()
 print("passed")
