@@ -1,4 +1,4 @@
-"""A site goes on when a board cannot send datagrams or its broker freezes, and it names a board that has another's name."""
+"""A site goes on when a board cannot send datagrams or its broker stalls or freezes, and it names a board that has another's name."""
 
 import signal
 import time
@@ -13,6 +13,14 @@ until("datagrams have failed", lambda: standby.get("/v1/status")["covey"]["link"
 standby.run("nft delete table inet test")
 assert "the socket was closed" not in (standby.card / "covey.log").read_text()
 until("the boards agree", lambda: standby.get("/v1/site")["address_holders"] == [holder.name])
+
+# A move would cost the sensors their connections. This stall is longer than the shortest keep-alive needs to notice it.
+holder.services["mosquitto"].send_signal(signal.SIGSTOP)
+time.sleep(11)
+holder.services["mosquitto"].send_signal(signal.SIGCONT)
+holder.wait_for_broker()
+time.sleep(3)
+assert holder.has_address() and not standby.has_address()
 
 holder.services["mosquitto"].send_signal(signal.SIGSTOP)
 began = time.monotonic()

@@ -24,6 +24,9 @@ final class AddressWatcher: Sendable {
 
     /// Longer than a move, and than the start of keepalived.
     private static let conditionPatience = Duration.seconds(15)
+    /// A broker counts as silent after 5 to 10 s. It may only wait for a worn card, and a move costs the sensors their
+    /// connections.
+    private static let stallPatience: Duration = .seconds(7)
     private static let askInterval = Duration.seconds(2)
     /// Nothing announces that keepalived has moved the address.
     private static let pollInterval = Duration.milliseconds(250)
@@ -83,6 +86,7 @@ final class AddressWatcher: Sendable {
         var lease: Int64?
         var priority: AddressMachine.Priority = .inherited
         var hasBroker = false
+        var answeredAt = site.clock.uptime
         var clients = AddressClients()
         var askedAt: Duration?
         defer { _ = clients.takeAnswer() }
@@ -103,8 +107,13 @@ final class AddressWatcher: Sendable {
             let stage = stage(of: await handling())
             // Without a set-up nobody is expected to have the address, and that has its own condition.
             if !setup.isSetUp || !setup.watchesRightInterface { state.withLock { $0.changedAt = now } }
-            // Once the broker has the gateway's session, it keeps the messages while that connection is renewed.
-            hasBroker = isBrokerRead() && !broker.isFrozen || hasBroker && broker.isConnected
+            if broker.isSilent {
+                hasBroker = hasBroker && now - answeredAt < Self.stallPatience
+            } else {
+                answeredAt = now
+                // Once the broker has the gateway's session, it keeps the messages while that connection is renewed.
+                hasBroker = isBrokerRead() || hasBroker && broker.isConnected
+            }
             let hasDisk = await site.hasDisk
             let duties = site.duties.machine
             let interfaces = FoundInterface.all.filter(\.hasLink)

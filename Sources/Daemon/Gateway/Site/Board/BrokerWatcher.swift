@@ -32,7 +32,7 @@ final class BrokerWatcher: Sendable {
     var isConnected: Bool { state.withLock { $0.link?.status.state == .connected } }
 
     /// `true` if the broker has stopped answering. This connection notices that first, by its short keep-alive.
-    var isFrozen: Bool {
+    var isSilent: Bool {
         guard let status = state.withLock({ $0.link })?.status else { return false }
         return status.state != .connected && status.lastFailure?.code == .timeout
     }
