@@ -33,6 +33,8 @@ package struct RemoteControl: Sendable {
     package let device: DeviceID
     package let commandTopic: String
     package let kind: Kind
+    /// `true` if the broker gives no commands, so that an earlier offer must be deleted.
+    package var isWithdrawn: Bool = false
 
     package init(_ kind: Kind, of device: DeviceID, commandTopic: String) {
         self.device = device

@@ -168,7 +168,7 @@ package actor HomeAssistantSink: SessionSink {
         for control in await context.controls() {
             let messages: [String: [UInt8]] = control.messages(
                 as: entity(of: control.series, kind: .text), prefix: prefix, presence: presence, units: units)
-            wanted.merge(messages) { $1 }
+            wanted.merge(control.isWithdrawn ? messages.mapValues { _ in [] } : messages) { $1 }
         }
         let topics: [String] = Set(controlTopics.keys).union(wanted.keys).sorted()
         for topic in topics where wanted[topic] == nil || controlTopics[topic] != wanted[topic] {

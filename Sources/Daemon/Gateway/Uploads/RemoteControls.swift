@@ -24,8 +24,12 @@ extension GatewayContext {
     func remoteControls(of upload: UploadConfiguration, isForSite: Bool) async -> [RemoteControl] {
         let configuration: GatewayConfiguration = configuration
         guard let broker = configuration.brokers.first(where: { $0.name == upload.target.sessionBroker }),
-            configuration.hasControlTopics(at: broker), publishers[broker.name]?.isWithholding != true
+            configuration.hasControlTopics(at: broker)
         else { return [] }
+        let link = publishers[broker.name]
+        let isOutside = link?.isOutside == true
+        // Until the broker's name is resolved, nothing is offered or withdrawn.
+        guard isOutside || link?.isWithholding != true else { return [] }
         let hasTwoSessions: Bool = configuration.duty(of: upload) != nil
         func topic(of device: DeviceID, isOfSite: Bool) -> String {
             "\(broker.topicRoot)covey-set/\((isOfSite ? configuration.site?.name : nil) ?? name)/\(device)"
@@ -60,6 +64,7 @@ extension GatewayContext {
                 }
             }
         }
+        for index in controls.indices { controls[index].isWithdrawn = isOutside }
         return controls.filter { upload.filter.includes(Series(device: $0.device, metric: RelaySeries.metric)) }
     }
 
