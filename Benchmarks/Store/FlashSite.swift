@@ -62,7 +62,7 @@ struct FlashSite {
                 case .maintain(let plan): events.append(.maintained(plan.perform(on: disk)))
                 case .tally(let plan): events.append(.tallied(plan.perform(on: disk)))
                 case .send(let sink, let request, let source):
-                    let devices = SendDevices(source.perform(on: disk, cache: &blocks).0)
+                    let devices = BatchDevices(source.perform(on: disk, cache: &blocks).0)
                     events.append(.sent(sink: sink, request.id, .accepted, devices))
                 case .stored(let readings): stored += readings.count
                 case .wake(let moment): wake = moment

@@ -79,7 +79,7 @@ package struct ReplicatorSettings: Hashable, Sendable {
     package var claimInterval: Duration
     /// Readings are fresh for this time after their first commit. Holders that need longer skip to newer ones.
     package var freshTime: Duration = .seconds(2)
-    /// Time without progress after which a holder counts as absent. A slow card can take some seconds for each of two
+    /// Time without progress after which a holder counts as stalled. A slow card can take some seconds for each of two
     /// commits, and sources wait this long once when a peer's card fails.
     package var stallTimeout: Duration = .seconds(10)
 

@@ -44,7 +44,7 @@ package enum GatewayEvent: Sendable {
     case written(WritePlan.ID, Result<Void, DiskError>)
     case maintained(MaintenanceResult)
     /// `devices`: the devices of the readings that were sent; `nil` if they could not be read.
-    case sent(sink: Int, SendID, SendOutcome, SendDevices? = nil)
+    case sent(sink: Int, SendID, SendOutcome, BatchDevices? = nil)
     /// A person has had refused readings of the sink sent again, or has given them up.
     case refusalsResolved(sink: Int, RefusalResolution)
     /// No reading waits for more before its upload.

@@ -83,9 +83,9 @@ struct RangeRead: Sendable {
             missing: OffsetRanges(range.lowerBound..<first.offset), bytes: made.bytes)
     }
 
-    private func whole(_ read: ReadResult) -> SendDevices? {
+    private func whole(_ read: ReadResult) -> BatchDevices? {
         guard read.readings.count == range.lowerBound.distance(to: range.upperBound) else { return nil }
-        return SendDevices(read.readings)
+        return BatchDevices(read.readings)
     }
 }
 
@@ -121,7 +121,7 @@ package struct ReaderResult: Sendable {
     enum Answer: Sendable {
         case chunk(ReadID, ChunkOutcome)
         /// The devices of the range; `nil` if it could not be read completely.
-        case digest(LogName, Range<Offset>, SendDevices?)
+        case digest(LogName, Range<Offset>, BatchDevices?)
         case page(AskedQuestion, PageOutcome)
         case scrub(ScrubResult)
         case downsample(Downsampler, DownsamplingRead.Progress)

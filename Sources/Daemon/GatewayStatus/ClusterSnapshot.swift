@@ -117,7 +117,7 @@ package final class ClusterSnapshot: Sendable {
         let late = replicator.lateReadings(now: now)
         let lacking = replicator.lackingGateways.readings
         if late > 0 {
-            let names = replicator.absent.map { core.name(of: $0) }.joined(separator: ", ")
+            let names = replicator.stalledPeers.map { core.name(of: $0) }.joined(separator: ", ")
             return "\(late) readings are on fewer than \(replicator.copies) disks, as "
                 + (names.isEmpty ? "copying does not keep up" : "copies are not stored by \(names)")
         }

@@ -2,32 +2,45 @@ import ConnectorKit
 import Testing
 
 @Suite struct SizeLimitTests {
-    /// Each message is acknowledged if its size is positive. Otherwise its connection ends. Returns the limits that are
-    /// learned.
-    private func limits(_ messages: [Int]) -> [Int] {
+    /// The fate of a message of so many bytes.
+    private enum Message {
+        case acknowledged(Int)
+        /// The broker has closed the connection.
+        case closed(Int)
+    }
+
+    /// Returns the limits that are learned.
+    private func limits(_ messages: [Message]) -> [Int] {
         var finder = SizeLimitFinder()
-        return messages.enumerated().compactMap { place, bytes in
-            guard bytes > 0 else { return finder.closed(connection: UInt64(place), underMessageOf: -bytes) }
-            finder.acknowledged(bytes: bytes)
-            return nil
+        return messages.enumerated().compactMap { place, message in
+            switch message {
+            case .closed(let bytes): return finder.closed(connection: UInt64(place), underMessageOf: bytes)
+            case .acknowledged(let bytes):
+                finder.acknowledged(bytes: bytes)
+                return nil
+            }
         }
     }
 
     @Test func `a size that fails before and after a smaller one has passed is too large`() {
-        #expect(limits([-60_000, -15_000, 7_500, -15_000]) == [10_000])
+        #expect(limits([.closed(60_000), .closed(15_000), .acknowledged(7_500), .closed(15_000)]) == [10_000])
     }
 
     @Test func `a broker that closes all connections for a while has no limit`() {
-        #expect(
-            limits([24_000, -24_000, -12_000, -6_000] + Array(repeating: -2_100, count: 30) + [2_100, 4_200, 8_400])
-                .isEmpty)
+        let outage = ([24_000, 12_000, 6_000] + Array(repeating: 2_100, count: 30)).map(Message.closed)
+        let recovery = [2_100, 4_200, 8_400].map(Message.acknowledged)
+        #expect(limits([.acknowledged(24_000)] + outage + recovery).isEmpty)
     }
 
     @Test func `single losses on a poor link are no limit`() {
-        #expect(limits([-60_000, 300, 300, -5_000, 2_500, 5_000, -5_000]).isEmpty)
+        let learned = limits([
+            .closed(60_000), .acknowledged(300), .acknowledged(300), .closed(5_000), .acknowledged(2_500),
+            .acknowledged(5_000), .closed(5_000),
+        ])
+        #expect(learned.isEmpty)
     }
 
     @Test func `requests that do not shrink any further are split`() {
-        #expect(limits(Array(repeating: -9_000, count: 12)) == [6_000])
+        #expect(limits(Array(repeating: .closed(9_000), count: 12)) == [6_000])
     }
 }

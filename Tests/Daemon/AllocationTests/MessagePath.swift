@@ -76,14 +76,14 @@ struct MessagePath {
         }
     }
 
-    private mutating func upload(_ source: SendSource) -> SendDevices? {
+    private mutating func upload(_ source: SendSource) -> BatchDevices? {
         let (readings, _) = source.perform(on: disk, cache: &blocks)
         let clock = core.ring.clock
         let batch = NativeBatch(
             node: NodeID(high: 0, low: 1), gateway: "north", log: readings[0].log, base: readings[0].offset,
             items: readings.map { NativeBatch.Item($0, clock: clock) })
         if !batch.json.isEmpty { uploadedReadings += batch.count }
-        return SendDevices(readings)
+        return BatchDevices(readings)
     }
 
     private mutating func count<Result>(_ stage: Stage, _ body: (inout MessagePath) -> Result) -> Result {

@@ -43,7 +43,7 @@ struct AccountTests {
                 let readings = source.perform(on: bench.disk, cache: &bench.blocks).readings
                 let isBad = readings.contains { $0.offset == Offset(11) }
                 bench.step(
-                    .sent(sink: sink, request.id, isBad ? .refused(reason: "422") : .accepted, SendDevices(readings)))
+                    .sent(sink: sink, request.id, isBad ? .refused(reason: "422") : .accepted, BatchDevices(readings)))
             }
             bench.advance(by: .seconds(2))
         }
@@ -88,7 +88,7 @@ struct AccountTests {
                 let readings = source.perform(on: bench.disk, cache: &bench.blocks).readings
                 let isBad = readings.contains { $0.offset.rawValue % 16 == 11 && $0.offset < Offset(632) }
                 bench.step(
-                    .sent(sink: sink, request.id, isBad ? .refused(reason: "422") : .accepted, SendDevices(readings)))
+                    .sent(sink: sink, request.id, isBad ? .refused(reason: "422") : .accepted, BatchDevices(readings)))
             }
             bench.advance(by: .seconds(2))
         }

@@ -126,7 +126,7 @@ final class Bench {
                 continue
             }
             if outcome == .accepted { got += readings }
-            step(.sent(sink: sink, request.id, outcome, SendDevices(readings)))
+            step(.sent(sink: sink, request.id, outcome, BatchDevices(readings)))
         }
         return got
     }

@@ -243,7 +243,7 @@ final class ClusterBench {
                 return StoredReading(log: $0.log, offset: $0.offset, reading: reading)
             }
         }
-        step(.sent(sink: 0, request.id, .accepted, SendDevices(readings)), index)
+        step(.sent(sink: 0, request.id, .accepted, BatchDevices(readings)), index)
     }
 
     func step(_ event: GatewayEvent, _ index: Int) {

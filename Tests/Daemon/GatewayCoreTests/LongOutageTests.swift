@@ -100,7 +100,7 @@ struct LongOutageTests {
         let cluster = try ClusterBench.inOutage(acks: 2, segmentsOf: [0: 32], retention: .rejectNew)
         cluster.load(0, seconds: 60)
         #expect(cluster.boxes[0].settled.count == 60)
-        #expect(cluster.core(0).cluster?.replicator.absent == [ClusterBench.node(1)])
+        #expect(cluster.core(0).cluster?.replicator.stalledPeers == [ClusterBench.node(1)])
     }
 
     @Test(arguments: [false, true])

@@ -167,7 +167,7 @@ struct MemoryOnlyTests {
             let send = bench.sends.removeFirst()
             let readings = send.source.perform(on: bench.disk, cache: &bench.blocks).readings
             let outcome: SendOutcome = send.sink == 0 ? .accepted : .unavailable(reason: "503", retryAfter: nil)
-            bench.step(.sent(sink: send.sink, send.request.id, outcome, SendDevices(readings)))
+            bench.step(.sent(sink: send.sink, send.request.id, outcome, BatchDevices(readings)))
         }
         #expect(bench.acknowledged == [Ticket(1)])
         #expect(bench.core.sinks[1].machine.counts.pending == 0)

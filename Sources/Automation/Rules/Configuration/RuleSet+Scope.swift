@@ -1,8 +1,7 @@
 import Duties
 package import Model
 
-// Says who decides the alarms of a series, and who computes a derived one. Only this depends on whether there is a
-// site.
+// Says who decides the alarms of a series, and who computes a derived one.
 //
 // | series | in a site | without one |
 // |---|---|---|

@@ -20,11 +20,11 @@ extension Replicator {
         self.known = known
         let gone = fetches.filter { !isAlive($0.peer) }
         for fetch in gone { drop(fetch) }
-        let absentBefore = exchange(&absent, with: absentPeers)
-        let isNoneAbsent = absentBefore.isEmpty && absent.isEmpty
+        let stalledBefore = exchange(&stalledPeers, with: reportedStalledPeers)
+        let isNoneStalled = stalledBefore.isEmpty && stalledPeers.isEmpty
         for log in sortedLogs {
             if joined.contains(log.node) { logs[log]?.followedFrom = nil }
-            if copiesBefore == copies, copies < alive.count, isNoneAbsent, clones(of: log).isEmpty {
+            if copiesBefore == copies, copies < alive.count, isNoneStalled, clones(of: log).isEmpty {
                 updateTargets(of: log, left: left, joined: joined)
             } else {
                 place(log)
@@ -40,7 +40,7 @@ extension Replicator {
         }
         // A change of the stalled peers makes others holders, whose time begins then.
         while let state = logs[log], watch.update(state, alive: alive, settings: settings, now: now) {
-            updateAbsent()
+            updateStalledPeers()
             place(log)
             markDirty(log)
             markUnpublished(log)
@@ -55,11 +55,11 @@ extension Replicator {
         guard peers != stallReports.first(where: { $0.log == log })?.peers ?? [] else { return }
         stallReports.removeAll { $0.log == log }
         if !peers.isEmpty { stallReports.append((log, peers)) }
-        updateAbsent()
+        updateStalledPeers()
     }
 
-    mutating func updateAbsent() {
-        guard exchange(&absent, with: absentPeers) != absent else { return }
+    mutating func updateStalledPeers() {
+        guard exchange(&stalledPeers, with: reportedStalledPeers) != stalledPeers else { return }
         for log in sortedLogs {
             place(log)
             markDirty(log)
@@ -67,15 +67,15 @@ extension Replicator {
     }
 
     /// The live peers that are stalled according to any live gateway, ascending.
-    private var absentPeers: [NodeID] {
+    private var reportedStalledPeers: [NodeID] {
         let reported = watch.stalled + stallReports.filter { isAlive($0.log.node) }.flatMap(\.peers)
         return alive.filter { $0 != node && reported.contains($0) }
     }
 
     /// The live gateways that can store the log, ascending. For its own open log, this gateway relies on its own watch.
     private func candidates(for log: LogName) -> [NodeID] {
-        guard !absent.isEmpty else { return alive }
-        let passedOver = log == watch.log ? watch.stalled : absent
+        guard !stalledPeers.isEmpty else { return alive }
+        let passedOver = log == watch.log ? watch.stalled : stalledPeers
         return alive.filter { $0 == log.node || !passedOver.contains($0) }
     }
 

@@ -10,7 +10,7 @@ extension Replicator {
         }
         if (origin == .open) != (watch.log == log) {
             watch = CopyWatch(origin == .open ? log : nil)
-            updateAbsent()
+            updateStalledPeers()
             place(log)
         }
         markUnpublished(log)

@@ -127,7 +127,7 @@ extension Replicator {
     package func heldOnlyHere(besides completed: (LogName) -> OffsetRanges, claimed: (LogName, NodeID) -> OffsetRanges)
         -> UInt64
     {
-        let needed = max(min(targetCopies, alive.count - absent.count) - 1, 1)
+        let needed = max(min(targetCopies, alive.count - stalledPeers.count) - 1, 1)
         var readings: UInt64 = 0
         for log in sortedLogs {
             guard let state = logs[log] else { continue }

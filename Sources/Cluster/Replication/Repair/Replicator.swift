@@ -35,7 +35,7 @@ package struct Replicator: Sendable {
     /// The ``Holdings/stalledPeers`` of the open logs of peers, where there are any.
     var stallReports: [(log: LogName, peers: [NodeID])] = []
     /// Live peers that do not store their copies, ascending.
-    package internal(set) var absent: [NodeID] = []
+    package internal(set) var stalledPeers: [NodeID] = []
 
     // Logs.
     var logs: [LogName: LogState] = [:]

@@ -9,7 +9,7 @@ import Rules
 /// | is the relay of a local control | local |
 /// | any other | in the site file |
 package struct EntryPlacement: Sendable {
-    /// Why each local entry is that.
+    /// The reason why each entry must stay on its board.
     package private(set) var reasons: [ElementName: String] = [:]
 
     /// - Parameters:

@@ -87,7 +87,7 @@ struct SinkRunner: Sendable {
             ["covey.sink": upload.name, "covey.batch": batch.idempotencyKey],
             failure: outcome.failure)
         if outcome == .accepted { recordAccepted(batch) }
-        let devices = SendDevices(readings)
+        let devices = BatchDevices(readings)
         await gateway.handle(sink: key) { .sent(sink: $0, request.id, outcome, devices) }
     }
 

@@ -15,7 +15,7 @@ extension GatewayCore {
     /// A sink has answered a send. The devices of its readings are kept until the upload machine has completed the
     /// chunk.
     mutating func sent(
-        _ sink: Int, _ id: SendID, _ outcome: SendOutcome, _ devices: SendDevices?, now: MonotonicInstant
+        _ sink: Int, _ id: SendID, _ outcome: SendOutcome, _ devices: BatchDevices?, now: MonotonicInstant
     ) {
         if let devices, !ring.isCopy(devices.log) { sinks[sink].account.addSend(devices) }
         let first = devices.map {
@@ -28,7 +28,7 @@ extension GatewayCore {
         sinks[sink].account.forget { !machine.isUnderWay($0, $1) }
     }
 
-    private mutating func report(_ outcome: SendOutcome, of send: SendDevices, at sink: Int, now: MonotonicInstant) {
+    private mutating func report(_ outcome: SendOutcome, of send: BatchDevices, at sink: Int, now: MonotonicInstant) {
         switch outcome {
         case .accepted, .omitted: reportReceipt(sink, send.log, send.range, digest: send.digest, now: now)
         case .refused, .tooLarge:

@@ -9,7 +9,7 @@ package struct SinkAccount: Sendable {
     /// Completed readings whose stream is not known.
     package private(set) var unattributed = UploadCounts()
     /// The devices of the readings in chunks that are under way.
-    private var known: [SendDevices] = []
+    private var known: [BatchDevices] = []
     /// Streams that have completed readings since ``drainGrown(beyond:)``.
     private var grown: Set<DeviceID> = []
     /// `false` until the start has restored the account.
@@ -28,7 +28,7 @@ package struct SinkAccount: Sendable {
     }
 
     /// The readings of a send have been read, and its chunk is under way.
-    mutating func addSend(_ devices: SendDevices) {
+    mutating func addSend(_ devices: BatchDevices) {
         known.removeAll { $0.log == devices.log && $0.range == devices.range }
         known.append(devices)
     }

@@ -69,7 +69,7 @@ extension GatewayCore {
     /// Checks a peer's receipt against the readings here. If it proves right, the sinks' accounts need to have the
     /// devices of these readings.
     mutating func digestCompleted(
-        _ log: LogName, _ range: Range<Offset>, _ devices: SendDevices?, now: MonotonicInstant
+        _ log: LogName, _ range: Range<Offset>, _ devices: BatchDevices?, now: MonotonicInstant
     ) {
         let isOwn = !ring.isCopy(log.log)
         for index in sinks.indices where isOwn {

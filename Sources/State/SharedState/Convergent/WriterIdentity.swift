@@ -18,12 +18,8 @@ struct WriterIdentity: Sendable {
     mutating func load(_ records: [BucketKey: [UInt8]], name: String) throws(FormatError) {
         guard let record = records["writer"] else { return }
         let writer = try UInt64(encoded: record)
-        if Self.belongs(writer, to: name) { previous = writer }
+        if WriterID(rawValue: writer).belongs(to: name) { previous = writer }
     }
-
-    /// The upper bits of a writer come from its replica's name. A copy of another replica's store has other ones.
-    private static func belongs(_ writer: UInt64, to name: String) -> Bool { writer >> 36 == prefix(of: name) }
-    private static func prefix(of name: String) -> UInt64 { digest(name.stableHash, 0) >> 37 }
 
     mutating func record(_ version: VersionVector, of peer: String) {
         if let previous, current == nil { shown[peer] = max(shown[peer] ?? 0, version[previous] ?? 0) }
@@ -31,7 +27,8 @@ struct WriterIdentity: Sendable {
 
     mutating func nextDot(after version: VersionVector, in context: inout ReplicaContext) -> Dot {
         if let current { return Dot(writer: current, sequence: (version[current] ?? 0) &+ 1) }
-        let writer = resumable(version, in: context) ?? Self.prefix(of: context.name) << 36 | context.nextRandom() >> 28
+        let writer =
+            resumable(version, in: context) ?? WriterID(name: context.name, random: context.nextRandom()).rawValue
         current = writer
         context.write(writer.encoded, for: "writer")
         // The gap keeps dots distinct, and so replicas equal, even if an unknown replica has later writes.
@@ -40,11 +37,30 @@ struct WriterIdentity: Sendable {
 
     private func resumable(_ version: VersionVector, in context: ReplicaContext) -> UInt64? {
         if version.count >= Self.writerLimit {
-            return previous ?? version.keys.filter { Self.belongs($0, to: context.name) }.min()
+            return previous ?? version.keys.filter { WriterID(rawValue: $0).belongs(to: context.name) }.min()
         }
         guard let previous, let latest = version[previous], !context.members.isEmpty,
             context.members.allSatisfy({ shown[$0] ?? .max <= latest })
         else { return nil }
         return previous
     }
+}
+
+/// The number of a writer. Its upper bits come from its replica's name, so a copy of another replica's store has other
+/// ones. The lower bits are random, and the highest is 0.
+private struct WriterID {
+    private static let nameBits: Int = 27
+    private static let randomBits: Int = 36
+
+    let rawValue: UInt64
+
+    init(rawValue: UInt64) { self.rawValue = rawValue }
+
+    init(name: String, random: UInt64) {
+        rawValue = (Self.hash(of: name) << Self.randomBits) | (random >> (UInt64.bitWidth - Self.randomBits))
+    }
+
+    func belongs(to name: String) -> Bool { rawValue >> Self.randomBits == Self.hash(of: name) }
+
+    private static func hash(of name: String) -> UInt64 { digest(name.stableHash, 0) >> (UInt64.bitWidth - nameBits) }
 }

@@ -160,7 +160,7 @@ extension FigureSite {
             for reading in shipment.readings { keep(reading) }
         }
         deliver(
-            .sent(sink: 0, shipment.request.id, outcome, SendDevices(shipment.readings)), to: shipment.gateway,
+            .sent(sink: 0, shipment.request.id, outcome, BatchDevices(shipment.readings)), to: shipment.gateway,
             life: shipment.run)
     }
 

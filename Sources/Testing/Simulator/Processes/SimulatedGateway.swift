@@ -16,7 +16,7 @@ enum ProcessEvent {
     indirect case maintained(MaintenancePlan)
     indirect case tallied(TallyPlan)
     indirect case read(sink: Int, SendRequest, SendSource)
-    indirect case sent(sink: Int, SendID, SendOutcome, SendDevices?)
+    indirect case sent(sink: Int, SendID, SendOutcome, BatchDevices?)
     /// The timer with this number.
     case tick(Int)
     case datagram([UInt8], from: PeerAddress)

@@ -84,7 +84,7 @@ extension World {
         default: break
         }
         if outcome == .accepted, gateway.run == shipment.run { noteReceipt(shipment) }
-        let devices = SendDevices(shipment.readings)
+        let devices = BatchDevices(shipment.readings)
         deliver(
             .sent(sink: shipment.sink, shipment.request.id, outcome, devices), to: gateway, life: shipment.run)
     }

@@ -1,8 +1,8 @@
 import LogFormat
 package import Model
 
-/// The device of each reading in a send. The ledger needs them to count by stream.
-package struct SendDevices: Hashable, Sendable {
+/// The device of each reading in a batch. The ledger needs them to count by stream.
+package struct BatchDevices: Hashable, Sendable {
     package let log: LogID
     package let range: Range<Offset>
     private var devices: [DeviceID] = []
@@ -10,7 +10,7 @@ package struct SendDevices: Hashable, Sendable {
     private var places: [UInt16] = []
     /// The digest of the readings, as in a receipt.
     let digest: UInt64
-    /// It names a reading that is refused alone.
+    /// Identifies the reading if a sink refuses a batch of one.
     let first: Reading
 
     /// Returns `nil` for no readings, and for more than 65,536.
