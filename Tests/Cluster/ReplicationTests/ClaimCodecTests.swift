@@ -169,9 +169,10 @@ import Testing
 
     @Test func refusalsWithoutADigestAreLimited() {
         var own = OwnReceipts()
-        own.add(span(0, 10))
-        for place in 1..<100 as Range<UInt64> { own.addRefused(span(place * 100, place * 100 + 1)) }
-        #expect(own.withoutDigest == [span(0, 10)] && own.refusalsWithoutDigest.count == UploadClaim.maxRefusals)
+        own.addPending(span(0, 10), .accepted)
+        for place in 1..<100 as Range<UInt64> { own.addPending(span(place * 100, place * 100 + 1), .refused) }
+        #expect(own.pendingRanges(.accepted) == [span(0, 10)])
+        #expect(own.pendingRanges(.refused).count == UploadClaim.maxRefusals)
         let isNew = own.setDigest(of: span(9900, 9901), 5)
         #expect(isNew)
         let refusal = UploadReceipt(range: span(9900, 9901), digest: 5, isRefused: true)
@@ -182,16 +183,16 @@ import Testing
     @Test func chunkIsKnownFromTheVersionOfItsFirstClaimOn() {
         var own = OwnReceipts()
         own.add(receipt(0, 512))
-        own.markPublished()
+        own.recordClaim()
         own.add(receipt(512, 600))
         own.add(receipt(600, 700))
-        own.markPublished()
-        own.published(10)
+        own.recordClaim()
+        own.setVersionOfNextClaim(10)
         #expect(own.unacknowledgedChunks(at: 10, chunk: 512) == 1)
-        own.published(12)
+        own.setVersionOfNextClaim(12)
         #expect(own.unacknowledgedChunks(at: 11, chunk: 512) == 1)
         #expect(own.unacknowledgedChunks(at: 12, chunk: 512) == 0)
-        own.add(span(1000, 1100))
+        own.addPending(span(1000, 1100), .accepted)
         #expect(own.unacknowledgedChunks(at: 12, chunk: 512) == 2, "accepted and not published yet")
         #expect(own.setDigest(of: span(1000, 1100), nil) == false)
         #expect(own.unacknowledgedChunks(at: 12, chunk: 512) == 0)

@@ -34,7 +34,7 @@ extension UploadCoordinator {
         let key = assignments[slot].key
         let isWorking = assignments[slot].isWorking
         if isWorking { assignments[slot].heartbeat &+= 1 }
-        assignments[slot].own.markPublished()
+        assignments[slot].own.recordClaim()
         assignments[slot].lastClaim = now
         assignments[slot].claimDue = nil
         out.append(.publish(key, currentClaim(slot, now: now)))

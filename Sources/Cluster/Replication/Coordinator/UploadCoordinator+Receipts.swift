@@ -89,7 +89,7 @@ extension UploadCoordinator {
         if let digest {
             assignments[slot].own.add(UploadReceipt(range: range, digest: digest))
         } else {
-            assignments[slot].own.add(range)
+            assignments[slot].own.addPending(range, .accepted)
             digestQueue.insertSorted(key)
         }
         scheduleClaim(slot, at: now)
@@ -106,7 +106,7 @@ extension UploadCoordinator {
         changedKeys.append(key)
         // Without a cluster, no peer needs the receipt.
         guard settings.isClustered else { return }
-        assignments[slot].own.addRefused(range)
+        assignments[slot].own.addPending(range, .refused)
         digestQueue.insertSorted(key)
     }
 
@@ -146,12 +146,12 @@ extension UploadCoordinator {
     /// The next range of a key whose digest is needed, can be read, and has not been requested yet.
     private func nextDigestRange(_ key: UploadKey) -> Range<Offset>? {
         guard let slot = slots[key], isOfInterest(key.sink) else { return nil }
-        for range in assignments[slot].own.withoutDigest + assignments[slot].own.toRepublish
+        for range in assignments[slot].own.pendingRanges(.accepted, .acceptedEarlier)
         where !isBeingRead(key.log, range) {
             return range
         }
         // A reading may be refused before it is durable. Its digest is then requested when the holdings change.
-        for range in assignments[slot].own.refusalsWithoutDigest + assignments[slot].own.refusalsToRepublish
+        for range in assignments[slot].own.pendingRanges(.refused, .refusedEarlier)
         where !isBeingRead(key.log, range) {
             if logs[key.log]?.holds.contains(range) == true { return range }
         }

@@ -27,8 +27,8 @@ extension UploadCoordinator {
             let evicted: [UploadReceipt] = missedRefusalsOfEvicted(slot)
             for refusal in evicted { assignments[slot].own.republishFormer(refusal) }
             if !evicted.isEmpty { scheduleClaim(slot, at: now) }
-            for range in uploaded { assignments[slot].own.republish(range) }
-            for range in refused { assignments[slot].own.republishRefusal(range) }
+            for range in uploaded { assignments[slot].own.addPending(range, .acceptedEarlier) }
+            for range in refused { assignments[slot].own.addPending(range, .refusedEarlier) }
             // If there is nothing to publish for the lagging peers, only an event can change that.
             guard !uploaded.isEmpty || !refused.isEmpty || !evicted.isEmpty else { return }
             assignments[slot].republishCount += 1
@@ -81,8 +81,9 @@ extension UploadCoordinator {
             for entry in assignment.own.entries where holds.contains(entry.receipt.range) {
                 lacking.remove(entry.receipt.range)
             }
-            let own = assignment.own
-            for range in own.withoutDigest + own.toRepublish + own.refusalsToRepublish { lacking.remove(range) }
+            for range in assignment.own.pendingRanges(.accepted, .acceptedEarlier, .refusedEarlier) {
+                lacking.remove(range)
+            }
             for (other, held) in log.peers where other != peer && isAlive(other) {
                 guard ranksHigher(other, than: node, assignment.key), let claimed = assignment.claimed(by: other) else {
                     continue

@@ -122,7 +122,7 @@ package struct UploadCoordinator: Sendable {
         case .digested(let log, let range, let digest): compare(log, range, digest, now: now, &out)
         case .published(let key, let version):
             guard let slot = slots[key] else { return }
-            assignments[slot].own.published(version)
+            assignments[slot].own.setVersionOfNextClaim(version)
             changedKeys.append(key)
         case .acknowledged(let peer, let version):
             guard acknowledgedVersions.updateValue(version, forKey: peer) != version else { return }

@@ -12,54 +12,67 @@ struct OwnReceipts: Hashable, Sendable {
         var receipt: UploadReceipt
         /// Number of the first claim that contained the receipt; `nil` before that claim.
         var claim: UInt64?
-        /// Version of this gateway's gossip that contains that claim; `nil` until ``published(_:)`` reports it.
+        /// Version of this gateway's gossip that contains that claim; `nil` until ``setVersionOfNextClaim(_:)``.
         var version: UInt64?
+    }
+
+    /// Why a range waits for its digest, to become a receipt.
+    enum PendingKind: Hashable, Sendable {
+        /// The sink has just answered.
+        case accepted, refused
+        /// The receipt is published again, for peers that have missed it.
+        case acceptedEarlier, refusedEarlier
+
+        /// The most ranges of this kind; the oldest gives way.
+        fileprivate var limit: Int {
+            switch self {
+            // More than the chunks that are accepted while one digest is read.
+            case .accepted: 64
+            case .refused: UploadClaim.maxRefusals
+            case .acceptedEarlier, .refusedEarlier: .max
+            }
+        }
+    }
+
+    private struct Pending: Hashable, Sendable {
+        let range: Range<Offset>
+        let kind: PendingKind
     }
 
     /// Accepted and refused ranges, oldest first.
     private(set) var entries: [Entry] = []
-    /// Accepted by the sink, digest not computed yet; oldest first.
-    private(set) var withoutDigest: [Range<Offset>] = []
-    /// Refused by the sink, digest not computed yet; oldest first, at most ``UploadClaim/maxRefusals``.
-    private(set) var refusalsWithoutDigest: [Range<Offset>] = []
-    /// Uploaded ranges whose receipts are published again for peers that missed them; digest not computed yet.
-    private(set) var toRepublish: [Range<Offset>] = []
-    /// The same for refused ranges.
-    private(set) var refusalsToRepublish: [Range<Offset>] = []
+    /// Oldest first.
+    private var pending: [Pending] = []
     /// Refusals that have left the claim, oldest first. Their readings may be evicted before a peer has the receipt,
     /// and that peer cannot confirm a refusal itself unless it has good readings to upload.
     private(set) var formerRefusals: [UploadReceipt] = []
-    var needsDigests: Bool {
-        !withoutDigest.isEmpty || !refusalsWithoutDigest.isEmpty || !toRepublish.isEmpty || !refusalsToRepublish.isEmpty
-    }
+    var needsDigests: Bool { !pending.isEmpty }
     private var claims: UInt64 = 0
     private var versions: UInt64 = 0
 
-    /// Accepted ranges that may wait for their digest; more than the chunks that are accepted while one digest is read.
-    static let maxWithoutDigest = 64
     /// They take 8 KiB.
     private static let maxFormerRefusals: Int = 256
 
-    mutating func add(_ range: Range<Offset>) {
-        guard !withoutDigest.contains(range) else { return }
-        withoutDigest.append(range)
-        if withoutDigest.count > Self.maxWithoutDigest { withoutDigest.removeFirst() }
+    /// The ranges that wait for their digest: by the order of `kinds`, and then the oldest first.
+    func pendingRanges(_ kinds: PendingKind...) -> [Range<Offset>] {
+        pending.isEmpty ? [] : kinds.flatMap { kind in pending.lazy.filter { $0.kind == kind }.map(\.range) }
     }
 
-    mutating func addRefused(_ range: Range<Offset>) {
-        guard !refusalsWithoutDigest.contains(range) else { return }
-        refusalsWithoutDigest.append(range)
-        if refusalsWithoutDigest.count > UploadClaim.maxRefusals { refusalsWithoutDigest.removeFirst() }
+    mutating func addPending(_ range: Range<Offset>, _ kind: PendingKind) {
+        let isCovered =
+            switch kind {
+            case .accepted, .refused: false
+            case .acceptedEarlier: isPending(range, .accepted)
+            case .refusedEarlier: isPending(range, .refused)
+            }
+        guard !isCovered, !isPending(range, kind) else { return }
+        pending.append(Pending(range: range, kind: kind))
+        let places = pending.indices.filter { pending[$0].kind == kind }
+        if places.count > kind.limit { pending.remove(at: places[0]) }
     }
 
-    mutating func republish(_ range: Range<Offset>) {
-        if !toRepublish.contains(range), !withoutDigest.contains(range) { toRepublish.append(range) }
-    }
-
-    mutating func republishRefusal(_ range: Range<Offset>) {
-        if !refusalsToRepublish.contains(range), !refusalsWithoutDigest.contains(range) {
-            refusalsToRepublish.append(range)
-        }
+    private func isPending(_ range: Range<Offset>, _ kind: PendingKind) -> Bool {
+        pending.contains(Pending(range: range, kind: kind))
     }
 
     /// Puts one of the ``formerRefusals`` into the claim again.
@@ -70,15 +83,12 @@ struct OwnReceipts: Hashable, Sendable {
     /// Creates the receipts for `range` when its digest is computed. `nil`: the range cannot be read. Returns `true` if
     /// there is a new receipt.
     mutating func setDigest(of range: Range<Offset>, _ digest: UInt64?) -> Bool {
-        let isNew = withoutDigest.contains(range)
-        let isNewRefusal = refusalsWithoutDigest.contains(range)
-        let isUploaded = isNew || toRepublish.contains(range)
-        let isRefused = isNewRefusal || refusalsToRepublish.contains(range)
+        let isNew = isPending(range, .accepted)
+        let isNewRefusal = isPending(range, .refused)
+        let isUploaded = isNew || isPending(range, .acceptedEarlier)
+        let isRefused = isNewRefusal || isPending(range, .refusedEarlier)
         guard isRefused || isUploaded else { return false }
-        withoutDigest.removeAll { $0 == range }
-        toRepublish.removeAll { $0 == range }
-        refusalsWithoutDigest.removeAll { $0 == range }
-        refusalsToRepublish.removeAll { $0 == range }
+        pending.removeAll { $0.range == range }
         guard let digest else { return false }
         if isRefused { add(range, digest, isRefused: true, isNew: isNewRefusal) }
         if isUploaded { add(range, digest, isRefused: false, isNew: isNew) }
@@ -131,13 +141,13 @@ struct OwnReceipts: Hashable, Sendable {
     }
 
     /// Call this when a claim with all entries is published.
-    mutating func markPublished() {
+    mutating func recordClaim() {
         claims += 1
         for index in entries.indices where entries[index].claim == nil { entries[index].claim = claims }
     }
 
     /// Sets the gossip version of the oldest claim without one: versions arrive in the order of the claims.
-    mutating func published(_ version: UInt64) {
+    mutating func setVersionOfNextClaim(_ version: UInt64) {
         versions += 1
         for index in entries.indices where entries[index].claim == versions { entries[index].version = version }
     }
@@ -146,7 +156,8 @@ struct OwnReceipts: Hashable, Sendable {
     /// Refusals without a digest do not count: their readings may be gone before a digest can be computed, and must not
     /// hold up uploads.
     func unacknowledgedChunks(at version: UInt64, chunk: Int) -> Int {
-        let unknown = entries.filter { $0.version.map { $0 > version } ?? true }.map(\.receipt.range) + withoutDigest
+        let unknown =
+            entries.filter { $0.version.map { $0 > version } ?? true }.map(\.receipt.range) + pendingRanges(.accepted)
         let size = UInt64(chunk)
         var chunks: [UInt64] = []
         for range in unknown {
