@@ -207,7 +207,7 @@ addFolder(
         tests(
             "GPIOChipTests",
             ["APIDocuments", "Devices", "Environment", "GPIOLines", "Model", "Posix", "TestKit", "Threads", "covey"]),
-        tests("DevicesTests", ["Decoders", "Devices", "Drivers", "Environment", "Model"]),
+        tests("DevicesTests", ["Decoders", "Devices", "Environment", "Model"]),
         tests("ModbusTests", ["Devices", "Environment", "Modbus", "Model"]),
         tests("MQTTSessionTests", ["Devices", "Environment", "LogFormat", "MQTTSession", "Model"]),
         tests("MQTTLinkTests", ["Devices", "Environment", "MQTTLink", "MQTTSession", "Model", "TestKit", "Uploads"]),

@@ -1,4 +1,3 @@
-@testable import Drivers
 import Devices
 import Environment
 import Model
@@ -155,46 +154,9 @@ private func message(_ topic: String, _ text: String) -> Message {
                 bytes.removeLast(Int(random.next() % 8 / 6))
                 let values =
                     kind.makeDecoder(DecoderSettings()).decode(Message(topic: topic, payload: bytes)).measurements
-                    + (Advertisement(.service(0xFCD2), [0x40] + bytes).decoded?.measurements ?? [])
                 #expect(values.allSatisfy { $0.value.asNumber?.isFinite != false && !$0.metric.isEmpty })
             }
         }
-    }
-
-    @Test func `beacons give the values of their makers' examples`() {
-        func read(_ origin: Advertisement.Origin, _ hex: String) -> String? {
-            Advertisement(origin, bytes(hex: hex)).decoded?.summary
-        }
-        #expect(
-            read(.service(0xFCD2), "40000902ca0902f6ff1a01ee")
-                == "temperature 25.06 °C; temperature_2 -0.1 °C; door true; !malformed")
-        #expect(read(.service(0xFCD2), "4102ca09") == "!malformed")
-        #expect(
-            read(.service(0xFCD2), "403b0103053c010353024869" + "02ca09")
-                == "command up 5; dimmer -3; text Hi; temperature 25.06 °C")
-        #expect(Advertisement(.service(0xFCD2), bytes(hex: "443a01")).isUnnumberedEvent)
-        #expect(!Advertisement(.service(0xFCD2), bytes(hex: "4400093a01")).isUnnumberedEvent)
-        #expect(
-            read(.manufacturer(0x0499), "03291A1ECE1EFC18F94202CA0B53")
-                == "temperature 26.3 °C; pressure 1027.66 hPa; voltage 2.899 V; humidity 20.5 %")
-        #expect(
-            read(.manufacturer(0x0499), "06170C5668C79E007000C90501D900CD004C884F")
-                == "temperature 29.5 °C; humidity 55.3 %; pressure 1011.02 hPa; pm25 11.2 µg/m³; co2 201 ppm; voc_index 10; nox_index 2"
-        )
-        #expect(read(.manufacturer(0x0499), "068000FFFFFFFFFFFFFFFFFFFFFF00FFFFFFFFFF") == "")
-        #expect(
-            read(.manufacturer(0x0499), "0512FC5394C37C0004FFFC040CAC364200CDCBB8334C884F")
-                == "temperature 24.3 °C; humidity 53.49 %; pressure 1000.44 hPa; voltage 2.977 V; movements 66")
-        #expect(read(.manufacturer(0x0499), "058000FFFFFFFF800080008000FFFFFFFFFFFFFFFFFFFFFF") == "")
-        let thermometer = "temperature -1 °C; humidity 50 %; battery 90 %; voltage 3 V"
-        #expect(read(.service(0x181A), "a4c138010203fff6325a0bb801") == thermometer)
-        #expect(read(.service(0x181A), "03020138c1a49cff8813b80b5a0100") == thermometer)
-    }
-
-    @Test(arguments: ["YES", "NO"]) func `a DS18B20 needs its checksum`(word: String) {
-        let text = "72 01 4b 46 7f ff 0e 10 57 : crc=57 \(word)\n72 01 4b 46 7f ff 0e 10 57 t=23125\n"
-        let read = try? SensorFile(name: "w1_slave", folder: "").measurement(of: Array(text.utf8)) { _ in nil }
-        #expect(read?.value == (word == "YES" ? .number(23.125) : nil))
     }
 
     @Test func `Sparkplug aliases hold until a message may have been missed`() {

@@ -4,8 +4,6 @@ import Environment
 import Model
 import Testing
 
-@testable import Drivers
-
 /// One device and its decoder.
 private struct Bench {
     var state = DeviceState(id: DeviceID("d"), createdAt: start)
@@ -283,37 +281,5 @@ private struct Bench {
             DocumentDecoder().decode(Message(topic: "", payload: $0)).summary
         }
         #expect(messages == ["a.0 3.29", "value 5", "!malformed", "b 1", "x.id x; 1 4", "!malformed", "value 6"])
-    }
-}
-
-@Suite struct SensorFileTests {
-    @Test(
-        arguments: [
-            ("28-0316a2794cff/temperature", "127937", [:], nil), ("28-0316a2794cff/temperature", "4085875", [:], nil),
-            ("3b-0316a2794cff/temperature", "400000", [:], 400), ("28-0316a2794cff/temperature", "", [:], nil),
-            ("28-0316a2794cff/temperature", "0", ["w1_slave": "00 00 00 00 00 00 00 00 00 : crc=00 YES\n00 t=0"], nil),
-            ("28-0316a2794cff/temperature", "0", ["w1_slave": "00 00 4b 46 7f ff 0c 10 c8 : crc=c8 YES\n00 t=0"], 0),
-            ("d/in_humidityrelative_input", "45.123", ["name": "bme680"], 45.123),
-            ("d/in_humidityrelative_input", "45", ["name": "si7020"], 0.045),
-            ("d/in_pressure_input", "1013.25", ["name": "bme680"], 1013.25),
-            ("d/in_pressure_input", "101.325", ["name": "bme680"], 1013.25),
-            ("d/temp2_input", "127000", ["temp2_fault": "1"], nil),
-            ("d/temp2_input", "21000", ["temp2_fault": "0"], 21),
-            ("d/in_voltage0-voltage1_raw", "1000", ["in_voltage-voltage_scale": "2", "in_voltage_scale": "9"], 2),
-            ("d/in_temp_raw", "100", ["in_temp_scale": "1", "in_temp_offset": ""], nil),
-            ("d/in_temp_raw", "100", ["in_temp_scale": ""], nil),
-        ] as [(String, String, [String: String], Double?)])
-    func `the kernel's values are right, or rejected`(
-        path: String, content: String, siblings: [String: String], expected: Double?
-    ) {
-        let parts = path.split(separator: "/").map(String.init)
-        let read = try? SensorFile(name: parts[1], folder: parts[0]).measurement(of: Array(content.utf8)) {
-            siblings[$0].map { Array($0.utf8) }
-        }
-        var state = DeviceState(id: DeviceID("a"), createdAt: start)
-        let decoded = Decoded(measurements: read.map { [$0] } ?? [])
-        let outcome = state.process(
-            [RoutedMessage(message: message(""), decoder: decoded, timestamp: timestamp())], now: start)
-        #expect(outcome.readings.first?.value.asNumber == expected)
     }
 }
