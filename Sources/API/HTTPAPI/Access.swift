@@ -45,7 +45,7 @@ package struct Access: Sendable {
 
     /// The role that the token itself grants; `nil` if it is not one of this endpoint.
     func role(of token: String) -> APIRole? {
-        if let setup: String = setupToken(), areEqualSecrets(token, setup) { return .setup }
+        if let setup = setupToken(), areEqualSecrets(token, setup) { return .setup }
         if controlTokens.contains(where: { areEqualSecrets(token, $0) }) { return .control }
         return readTokens.contains { areEqualSecrets(token, $0) } ? .read : nil
     }
@@ -60,10 +60,10 @@ package struct Access: Sendable {
     /// A web site can point its own name at this machine (DNS rebinding). Its requests then have that name, as browsers
     /// always send the field. It cannot do so with `localhost` or an address, and it has no token.
     func accepts(_ request: HTTPRequestHead, on endpoint: APIEndpoint) -> Bool {
-        guard let name: String = request.headers.first(name: "host").map(Self.name) else { return true }
+        guard let name = request.headers.first(name: "host").map(Self.name) else { return true }
         if hosts.contains(name) { return true }
         guard role(of: nil, on: endpoint) == .read else { return hosts.isEmpty }
-        let hasToken: Bool = request.bearerToken.flatMap { role(of: $0) } != nil
+        let hasToken = request.bearerToken.flatMap { role(of: $0) } != nil
         return name == "localhost" || (try? SocketAddress(ipAddress: name, port: 0)) != nil || hosts.isEmpty && hasToken
     }
 

@@ -22,7 +22,7 @@ struct RouteTable: Sendable {
         // Clients may tell 403 from 405. Routes with limits of their own have always refused the role first.
         let refusesRoleFirst = related.contains { $0.limit == .own || $0.limit == .untilClientLeaves }
         if refusesRoleFirst {
-            let least: APIRole = related.map(\.role).min() ?? .read
+            let least = related.map(\.role).min() ?? .read
             let usual: APIRole = isRead ? .read : .control
             try Self.require(least > .control ? least : usual, of: role)
         }

@@ -77,7 +77,7 @@ struct CommandExecutor: Sendable {
 
     /// Stores the id of a peer's command. Returns `true` if this gateway has had that id before.
     mutating func note(announced id: String, in context: inout CommandContext) -> Bool {
-        let isOwn: Bool = last?.id == id || queue.first.map { $0.isClaimed && $0.command.id == id } == true
+        let isOwn = last?.id == id || queue.first.map { $0.isClaimed && $0.command.id == id } == true
         guard !isOwn, stored.state(of: id) == nil, !announced.contains(id) else { return true }
         announced = (announced + [id]).suffix(CommandLimits.rememberedIDs)
         if case .idle = phase { read(in: &context) }
@@ -157,7 +157,7 @@ struct CommandExecutor: Sendable {
             queue[0].awaited = nil
         }
         guard queue[0].isRecorded, queue[0].awaited == nil else { return }
-        let deadline: Duration = min(until, context.now + target.timeout)
+        let deadline = min(until, context.now + target.timeout)
         context.directives.append(.perform(queue[0].ticket, queue[0].command, before: deadline))
         phase = .sent(claims, until: context.now + target.timeout)
     }
@@ -210,7 +210,7 @@ struct CommandExecutor: Sendable {
         for peer in context.peers {
             context.send(.announcement(device: target.device, id: job.command.id), job.ticket, to: peer)
         }
-        let awaited: Set<String> = Set(context.peers).subtracting(context.silentPeers)
+        let awaited = Set(context.peers).subtracting(context.silentPeers)
         queue[0].awaited = (awaited, context.now + CommandLimits.announcementTime)
     }
 

@@ -139,7 +139,7 @@ package struct CommandMachine: Sendable {
     /// Returns `true` if another command has had the id.
     private mutating func note(_ id: String, of device: String, _ ticket: UInt64) -> Bool {
         if let repeated = announcements.last(where: { $0.ticket == ticket }) { return repeated.isKnown }
-        let isKnown: Bool =
+        let isKnown =
             executors[device]?.target.isShared == true
             ? executors[device]?.note(announced: id, in: &context) == true
             : announcements.contains { $0.device == device && $0.id == id }

@@ -58,7 +58,7 @@ package final class OutputDriver: Driver {
         while true {
             port.heartbeat()
             do {
-                let reason: String = await serve(try PacketSocket.connected(to: path), port, &history)
+                let reason = await serve(try PacketSocket.connected(to: path), port, &history)
                 port.emit(history.disconnected(now: port.clock.timestamp))
                 events(.notReadyReason("output service: " + reason))
             } catch {
@@ -84,9 +84,9 @@ package final class OutputDriver: Driver {
             switch socket.receive() {
             case .level(let level, let changedAt):
                 lastLevel.withLock { $0 = level }
-                let age: Duration? = changedAt?.duration(to: port.clock.now)
-                let now: Timestamp = port.clock.timestamp
-                let change: Timestamp? = age.map { now.earlier(by: Microseconds(max($0.nanoseconds, 0) / 1000)) }
+                let age = changedAt?.duration(to: port.clock.now)
+                let now = port.clock.timestamp
+                let change = age.map { now.earlier(by: Microseconds(max($0.nanoseconds, 0) / 1000)) }
                 port.emit(history.reported(level, changedAt: change, now: now))
                 events(.notReadyReason(nil))
                 events(.level(level))

@@ -71,7 +71,7 @@ enum OutputPacket {
                 before: MonotonicInstant(nanoseconds: Int64(fields[2]) ?? 0))
         case ("stop", let ticket?, _): self = .stop(ticket: ticket)
         case ("level", let level?, _):
-            let time: Int64? = fields.dropFirst(2).first.flatMap { Int64($0) }
+            let time = fields.dropFirst(2).first.flatMap { Int64($0) }
             self = .level(level == 1, changedAt: time.map { MonotonicInstant(nanoseconds: $0) })
         case ("result", let ticket?, _):
             let time = fields.dropFirst(3).first.flatMap(CommandRefusal.MinimumTime.init)

@@ -27,7 +27,7 @@ extension MQTTOutput {
 
     /// The timer whose renewals a Shelly reports; `nil` for other relays.
     package var reportedTimer: DeadManTimer? {
-        guard dialect == .shelly, let length: Duration = deadManTimer ?? defaultTimer else { return nil }
+        guard dialect == .shelly, let length = deadManTimer ?? defaultTimer else { return nil }
         return DeadManTimer(topicPrefix: base + "/", channel: channel, seconds: length.components.seconds)
     }
 
@@ -36,7 +36,7 @@ extension MQTTOutput {
     /// The timer that runs while a rule keeps the relay on; `nil` if it gets none. The owner's own verb `on` may do
     /// more than the timer's message would.
     package var defaultTimer: Duration? {
-        let isPossible: Bool = hasTimedPower || dialect == .shelly && deadManTimer == nil && customVerbs["on"] == nil
+        let isPossible = hasTimedPower || dialect == .shelly && deadManTimer == nil && customVerbs["on"] == nil
         return isPossible && !declinesTimer && !safeLevel ? Self.defaultLength : nil
     }
 
@@ -45,7 +45,7 @@ extension MQTTOutput {
 
     /// The questions that ``hasOwnTimer(by:)`` and ``supportsTimer(by:)`` need.
     package var timerProbes: [Request] {
-        guard let relay: Int = tasmotaRelay else {
+        guard let relay = tasmotaRelay else {
             return [(topic, shellyRequest("Switch.GetConfig", id: 0, parameters: #"{"id":\#(channel)}"#))]
         }
         // Without a number, TimedPower only lists the timers.
@@ -54,37 +54,37 @@ extension MQTTOutput {
 
     /// Switches the relay on, and starts the timer anew.
     package var timerStart: Request {
-        let seconds: Int64 = Self.defaultLength.components.seconds
-        if let relay: Int = tasmotaRelay { return ("\(base)/TimedPower\(relay)", "\(seconds * 1000)") }
-        let parameters: String = #"{"id":\#(channel),"on":true,"toggle_after":\#(seconds)}"#
+        let seconds = Self.defaultLength.components.seconds
+        if let relay = tasmotaRelay { return ("\(base)/TimedPower\(relay)", "\(seconds * 1000)") }
+        let parameters = #"{"id":\#(channel),"on":true,"toggle_after":\#(seconds)}"#
         return (topic, shellyRequest("Switch.Set", id: 0, parameters: parameters))
     }
 
     /// Returns the message that ends the timer; `nil` if none is needed. Any `Switch.Set` ends that of a Shelly.
     package func timerCancellation(isOn: Bool) -> Request? {
-        if let relay: Int = tasmotaRelay { return ("\(base)/TimedPower\(relay)", "") }
+        if let relay = tasmotaRelay { return ("\(base)/TimedPower\(relay)", "") }
         return isOn ? (try? message(verb: "on", argument: nil, request: 0)).map { (topic, $0.payload) } : nil
     }
 
     /// A Tasmota answers at the first topic, or with SetOption4 at that of the answer's first word.
     var timerTopics: [String] {
-        guard defaultTimer != nil, let stat: String = tasmotaPrefix("stat") else { return [] }
+        guard defaultTimer != nil, let stat = tasmotaPrefix("stat") else { return [] }
         return ["RESULT", "PULSETIME", "TIMEDPOWER", "COMMAND"].map { "\(stat)/\($0)" }
     }
 
     /// Returns whether the device switches the relay off by a setting; `nil` for a message that does not say it.
     package func hasOwnTimer(by message: Message) -> Bool? {
-        guard let answer: JSONValue = timerAnswer(in: message) else { return nil }
-        guard let relay: Int = tasmotaRelay else { return answer["result"]?["auto_off"].map { $0.plain == "true" } }
+        guard let answer = timerAnswer(in: message) else { return nil }
+        guard let relay = tasmotaRelay else { return answer["result"]?["auto_off"].map { $0.plain == "true" } }
         return answer["PulseTime\(relay)"]?["Set"]?.integer.map { $0 > 0 }
     }
 
     /// Returns whether the firmware has `TimedPower`, which came with Tasmota 13.4; `nil` for other messages.
     package func supportsTimer(by message: Message) -> Bool? {
-        guard dialect == .tasmota, let answer: JSONValue = timerAnswer(in: message) else { return nil }
+        guard dialect == .tasmota, let answer = timerAnswer(in: message) else { return nil }
         if answer["TimedPower"] != nil { return true }
         // Older firmware does not repeat the command that it does not know.
-        let isOurs: Bool = answer["Input"].map { $0.plain.uppercased().hasPrefix("TIMEDPOWER") } ?? true
+        let isOurs = answer["Input"].map { $0.plain.uppercased().hasPrefix("TIMEDPOWER") } ?? true
         return answer["Command"]?.string == "Unknown" && isOurs ? false : nil
     }
 

@@ -167,7 +167,7 @@ package struct MQTTOutput: Hashable, Sendable {
         }
         // An overload comes first, as it outlasts a voltage error.
         let protections = ["overpower", "overcurrent", "overtemp", "overvoltage", "undervoltage"]
-        let errors: [String] = status["errors"]?.elements.compactMap(\.string) ?? []
+        let errors = status["errors"]?.elements.compactMap(\.string) ?? []
         return protections.first(where: errors.contains)
     }
 
@@ -176,10 +176,10 @@ package struct MQTTOutput: Hashable, Sendable {
         if energyMonitorTopics.contains(message.topic) {
             return JSONValue(message.payload).map { hasMember("EnergyMonitor", $0) } == true ? .energyLimit : nil
         }
-        guard dialect == .shelly, let status: JSONValue = shellyStatus(in: message) else { return nil }
-        guard let errors: JSONValue = status["errors"] else {
+        guard dialect == .shelly, let status = shellyStatus(in: message) else { return nil }
+        guard let errors = status["errors"] else {
             // A notification has only what has changed. The other messages with `output` have the whole status.
-            let isWhole: Bool = message.topic != "\(base)/events/rpc" && status["output"] != nil
+            let isWhole = message.topic != "\(base)/events/rpc" && status["output"] != nil
             return isWhole ? .voltage : nil
         }
         return errors.elements.contains { TripKind(cause: $0.plain) == .voltage } ? nil : .voltage

@@ -29,7 +29,7 @@ package struct OutputHistory: Sendable {
     ///
     /// - Parameter changedAt: When the line has taken this level; `nil` if the service has seen no other.
     package mutating func reported(_ level: Bool, changedAt: Timestamp?, now: Timestamp) -> [Sample] {
-        let samples: [Sample] =
+        let samples =
             isConnected
             ? [sample(level, at: changedAt ?? now)]
             : inBothSeries(missedEnd(before: level, changedAt: changedAt, now: now)) + [sample(level, at: now)]
@@ -42,7 +42,7 @@ package struct OutputHistory: Sendable {
     /// Returns the readings for the end of the connection, which gives the line its safe level.
     package mutating func disconnected(now: Timestamp) -> [Sample] {
         guard exchange(&isConnected, with: false), mayRun else { return [] }
-        let safe: Sample = sample(safeLevel, at: now)
+        let safe = sample(safeLevel, at: now)
         last = safe
         return inBothSeries(safe)
     }
@@ -65,7 +65,7 @@ package struct OutputHistory: Sendable {
         }
         guard let lastSignOfLife, !lastSignOfLife.isEarlier(than: last.timestamp) else { return nil }
         // Queries order readings by milliseconds.
-        let end: Timestamp = lastSignOfLife.earlier(by: Microseconds(-1000))
+        let end = lastSignOfLife.earlier(by: Microseconds(-1000))
         return Sample(metric: Self.metric, value: .flag(safeLevel), quality: .bad, timestamp: end)
     }
 

@@ -103,8 +103,8 @@ package struct Correction: Hashable, Sendable {
             guard let edit else { return }
             json.member("factor", number: edit.factor)
             json.member("addend", number: edit.addend)
-            if let unit: String = edit.unit { json.member("addend_unit", unit) }
-            if let origin: Double = edit.origin { json.member("origin", number: origin) }
+            if let unit = edit.unit { json.member("addend_unit", unit) }
+            if let origin = edit.origin { json.member("origin", number: origin) }
         }
         return String(decoding: json.bytes, as: UTF8.self)
     }
@@ -121,7 +121,7 @@ package struct Correction: Hashable, Sendable {
         reason = json["reason"]?.string
         author = json["by"]?.string
         isUndone = json["undone"] == .flag(true)
-        if let factor: Double = json["factor"]?.double, let addend: Double = json["addend"]?.double {
+        if let factor = json["factor"]?.double, let addend = json["addend"]?.double {
             edit = DialEdit(factor: factor, addend: addend, unit: json["addend_unit"]?.string)
             edit?.origin = json["origin"]?.double
         }

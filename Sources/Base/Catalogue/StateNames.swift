@@ -46,7 +46,7 @@ package struct StateNames: Hashable, Sendable {
 
     /// Returns `nil` unless these are two different names, neither of which turns a word such as `on` around.
     package init?(_ words: [String]) {
-        let names: [String] = words.map { $0.lowercased() }
+        let names = words.map { $0.lowercased() }
         guard names.count == 2, names[0] != names[1], names.allSatisfy(Self.isValid),
             Self.generalWords[names[0]] != true, Self.generalWords[names[1]] != false
         else { return nil }
@@ -55,7 +55,7 @@ package struct StateNames: Hashable, Sendable {
 
     /// The declared names, or else the usual ones of such a metric.
     package init(of metric: String, declared: StateNames?) {
-        let last: Substring = metric.lowercased().split(separator: ".").last { Int($0) == nil } ?? ""
+        let last = metric.lowercased().split(separator: ".").last { Int($0) == nil } ?? ""
         self = declared ?? Self.usual[last.prefix { !$0.isNumber }] ?? .plain
     }
 
@@ -85,21 +85,21 @@ package struct StateNames: Hashable, Sendable {
         guard case .text(let text) = value else {
             return value.asNumber.flatMap { $0 == 0 || $0 == 1 ? self[$0 == 1] : nil }
         }
-        let sent: String = text.lowercased()
-        if let level: Bool = Self.generalWords[sent] { return self == .plain ? sent : self[level] }
+        let sent = text.lowercased()
+        if let level = Self.generalWords[sent] { return self == .plain ? sent : self[level] }
         return Value.state(ofLowercased: sent) == nil ? nil : sent
     }
 
     /// Returns whether the value is in the state with this name; `nil` if it is in neither that nor its opposite.
     package func isInState(_ name: String, _ value: Value) -> Bool? {
-        guard let word: String = word(for: value) else { return nil }
-        if let present: Bool = level(of: word), let wanted: Bool = level(of: name) { return present == wanted }
+        guard let word = word(for: value) else { return nil }
+        if let present = level(of: word), let wanted = level(of: name) { return present == wanted }
         return Self.sentPairs.contains { $0.contains(word) && $0.contains(name) } ? word == name : nil
     }
 
     /// Returns a value for which ``isInState(_:_:)`` gives this answer.
     package func value(inState name: String, _ holds: Bool) -> Value? {
-        let candidates: [Value] = [.flag(false), .flag(true)] + Self.sentPairs.joined().map(Value.text)
+        let candidates = [.flag(false), .flag(true)] + Self.sentPairs.joined().map(Value.text)
         return candidates.first { isInState(name, $0) == holds }
     }
 }

@@ -24,7 +24,7 @@ struct TraitGuess {
         self.series = series
         metric = series.metric.lowercased()
         // In lower case, `kWh` and `setPoint` are one word.
-        let spellings: [String] = metric == series.metric ? [metric] : [series.metric, metric]
+        let spellings = metric == series.metric ? [metric] : [series.metric, metric]
         words = Set(spellings.flatMap { lowercasedWords(of: $0, keepingDigits: true) })
     }
 

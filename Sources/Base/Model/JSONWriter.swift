@@ -85,15 +85,15 @@ package struct JSONWriter: Sendable {
     }
 
     private mutating func append(verbatim text: String) {
-        var text: String = text
+        var text = text
         text.withUTF8 { bytes.append(contentsOf: $0) }
     }
 
     private mutating func append(digitsOf number: Int64) {
         if number < 0 { bytes.append(UInt8(ascii: "-")) }
         withUnsafeTemporaryAllocation(of: UInt8.self, capacity: Self.mostDigits) { digits in
-            var rest: UInt64 = number.magnitude
-            var start: Int = Self.mostDigits
+            var rest = number.magnitude
+            var start = Self.mostDigits
             repeat {
                 start -= 1
                 digits[start] = UInt8(ascii: "0") + UInt8(rest % 10)
@@ -104,10 +104,10 @@ package struct JSONWriter: Sendable {
     }
 
     private mutating func quote(_ text: String) {
-        var text: String = text
+        var text = text
         bytes.append(UInt8(ascii: "\""))
         text.withUTF8 { utf8 in
-            let isPlain: Bool = utf8.allSatisfy { $0 >= 0x20 && $0 != UInt8(ascii: "\"") && $0 != UInt8(ascii: "\\") }
+            let isPlain = utf8.allSatisfy { $0 >= 0x20 && $0 != UInt8(ascii: "\"") && $0 != UInt8(ascii: "\\") }
             if isPlain { bytes.append(contentsOf: utf8) } else { append(escaping: utf8) }
         }
         bytes.append(UInt8(ascii: "\""))

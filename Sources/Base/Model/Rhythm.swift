@@ -63,12 +63,12 @@ package struct Rhythm: Sendable {
         spanLength += min(interval, Self.memory)
         longest.present = max(longest.present, interval)
         guard !isPeriodic else { return }
-        let deviation: UInt32 = max(streak.interval, interval) - min(streak.interval, interval)
-        let isBroken: Bool = deviation > max(interval / 5, Self.jitter)
+        let deviation = max(streak.interval, interval) - min(streak.interval, interval)
+        let isBroken = deviation > max(interval / 5, Self.jitter)
         if streak.count == 0 || isBroken { streak = Streak(interval: interval) }
         streak.count &+= 1
         if isRepeated { streak.hasRepeatedValue = true }
-        let provingTime: UInt64 = streak.hasRepeatedValue ? Self.provingTime.repeated : Self.provingTime.changing
+        let provingTime = streak.hasRepeatedValue ? Self.provingTime.repeated : Self.provingTime.changing
         isPeriodic = streak.count >= Self.provingCount && UInt64(streak.interval) * UInt64(streak.count) >= provingTime
     }
 }

@@ -5,7 +5,7 @@ extension UInt64 {
     /// tables, so their keys mix one word instead. It must be a seeded hash, or a number that no sender can choose.
     package func tableHash(seed: Int) -> Int {
         let product = (self ^ UInt64(truncatingIfNeeded: seed)).multipliedFullWidth(by: 0x9E37_79B9_7F4A_7C15)
-        let mixed: UInt64 = (product.high ^ product.low) &* 0xD6E8_FEB8_6659_FD93
+        let mixed = (product.high ^ product.low) &* 0xD6E8_FEB8_6659_FD93
         return Int(truncatingIfNeeded: mixed ^ mixed >> 32)
     }
 }

@@ -71,7 +71,7 @@ package struct FoundInterface {
     package static var defaultRoutes: [(interface: String, router: String)] {
         let routes = ((try? File.readText("/proc/net/route", limit: 1 << 20)) ?? "").split(separator: "\n")
         return routes.compactMap { line in
-            let fields: [Substring] = line.split(separator: "\t")
+            let fields = line.split(separator: "\t")
             guard fields.count > 2, fields[1] == "00000000", let router = UInt32(fields[2], radix: 16) else {
                 return nil
             }

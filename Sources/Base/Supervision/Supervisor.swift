@@ -136,7 +136,7 @@ package actor Supervisor {
     @discardableResult
     func step(_ event: Event) -> ChildRefusal? {
         var refusal: ChildRefusal?
-        var next: [Event] = [event]
+        var next = [event]
         while !next.isEmpty {
             let now = clock.now
             progress.recordStep(at: now)

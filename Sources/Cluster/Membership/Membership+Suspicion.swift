@@ -64,7 +64,7 @@ extension Membership {
     /// Asks suspects for their refutation, at the pace of gossip. On a lossy link this member may have missed the
     /// rumour of it, and its local health may then delay its next probe of the suspect beyond the timeout.
     mutating func pingSuspects(_ now: MonotonicInstant, _ rng: inout some RandomNumberGenerator) {
-        let overdue: [Suspicion] = suspicions.filter { firstPingAt($0) <= now }
+        let overdue = suspicions.filter { firstPingAt($0) <= now }
         for suspicion in overdue.shuffled(using: &rng).prefix(settings.gossipFanout) {
             guard let suspect = member(suspicion.node) else { continue }
             // The few transmissions of a rumour are not spent on a member that is probably dead.

@@ -26,7 +26,7 @@ extension Membership {
 
     static func mix(_ node: NodeID, _ start: StartID, _ incarnation: Incarnation, _ state: MemberState) -> UInt64 {
         // A suspicion ends soon, so it is no reason to exchange states.
-        let rank: UInt64 = state.isPresent ? 0 : UInt64(state.rawValue)
+        let rank = state.isPresent ? 0 : UInt64(state.rawValue)
         var mixed: UInt64 = 0x9E37_79B9_7F4A_7C15
         for word in [node.high, node.low, start.rawValue, incarnation.rawValue, rank] {
             mixed = (mixed ^ word) &* 0xBF58_476D_1CE4_E5B9

@@ -16,8 +16,8 @@ extension GatewayConfiguration {
         var sentences: [String] = []
         for device in devices {
             guard let pin = device.gpio?.line, let safeLevel = device.gpio?.safeLevel else { continue }
-            let isSafeWhenHigh: Bool = safeLevel != pin.activeLow
-            let advice: String =
+            let isSafeWhenHigh = safeLevel != pin.activeLow
+            let advice =
                 if !isSafeWhenHigh, Self.pulledUpLines.contains(pin.line) {
                     "on a Raspberry Pi's header, use another line: line \(pin.line) has a fixed pull-up resistor, so the output leaves its safe level during a boot (on other hardware, fit a pull-down resistor)"
                 } else {

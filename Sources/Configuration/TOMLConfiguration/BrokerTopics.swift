@@ -42,8 +42,8 @@ package struct BrokerTopics {
     static func filters(of source: MQTTSource) -> [String] {
         guard let output = source.commands else { return source.subscriptions }
         let requests = [output.topic, output.question?.topic, output.timerSetting?.topic].compactMap(\.self)
-        let hasTimer: Bool = output.defaultTimer != nil || output.hasTimedPower
-        let timers: [MQTTOutput.Request] = hasTimer ? output.timerProbes + [output.timerStart] : []
+        let hasTimer = output.defaultTimer != nil || output.hasTimedPower
+        let timers = hasTimer ? output.timerProbes + [output.timerStart] : []
         return source.subscriptions + output.topics + requests + timers.map(\.topic)
     }
 

@@ -9,7 +9,7 @@ struct DeviceList: Hashable, Sendable {
 
     init(_ all: [DeviceConfiguration]) {
         self.all = all
-        let readers: [Int] = all.indices.filter { all[$0].mqtt?.onlyDescribes != true }
+        let readers = all.indices.filter { all[$0].mqtt?.onlyDescribes != true }
         places = Dictionary(readers.map { (all[$0].id, $0) }) { first, _ in first }
         patterns = all.indices.compactMap { place in DevicePattern(all[place].id).map { ($0, place) } }
     }

@@ -116,8 +116,8 @@ extension GatewayConfiguration {
     /// Applies the default of `publish`. The broker of a supplier or a neighbour must neither learn other values, nor
     /// switch relays.
     private func withDefaultPublish(_ broker: BrokerConfiguration) -> BrokerConfiguration {
-        let ownHosts: [String?] = [site?.address?.host, cluster?.advertise?.host, cluster?.listen.host]
-        let isOfSite: Bool = broker.isOnThisBoard || ownHosts.contains(broker.address.host)
+        let ownHosts = [site?.address?.host, cluster?.advertise?.host, cluster?.listen.host]
+        let isOfSite = broker.isOnThisBoard || ownHosts.contains(broker.address.host)
         guard broker.isPublishImplied, broker.control != true, !isOfSite else { return broker }
         var broker = broker
         broker.isOnlyOutlet = isOutlet(broker) && sources(at: broker.name).isEmpty

@@ -8,8 +8,8 @@ extension GatewayConfiguration {
     ///
     /// - Parameter clientID: For a connection to a broker. No other client may have it.
     package func probe(of upload: UploadConfiguration, account: Account, clientID: String) -> SinkProbe {
-        let connections: [(String, BrokerSettings)] = brokers.map { broker in
-            var settings: BrokerSettings = broker.probe(clientID: clientID, timeout: SinkProbe.timeout / 2)
+        let connections = brokers.map { broker in
+            var settings = broker.probe(clientID: clientID, timeout: SinkProbe.timeout / 2)
             // Uploads go to the site's address, not to the broker of this board.
             settings.host = broker.siteAddress ?? settings.host
             return (broker.name, settings)

@@ -22,7 +22,7 @@ extension GatewayConfiguration {
     ///   - ofPeers: The ``limitsForPeers`` of each of them.
     package func sensorLimits(peers: [String], ofPeers: [SensorLimits]) -> SensorLimits {
         var limits = SensorLimits()
-        guard let broker: BrokerConfiguration = ownBroker else { return limits }
+        guard let broker = ownBroker else { return limits }
         limits.commands = commandPatterns(of: devices(at: broker.name)).union(ofPeers.flatMap(\.commands))
         // Further connections add a word to these.
         let ids: [String] = [broker.clientID, broker.publishClientID, "covey-site"] + peers.map { "covey-" + $0 }
@@ -35,12 +35,12 @@ extension GatewayConfiguration {
     /// The limits that follow from `covey.toml`. The virtual IP may move to any board, so all must know them.
     package var limitsForPeers: SensorLimits {
         var limits = SensorLimits()
-        guard let broker: BrokerConfiguration = ownBroker, broker.siteAddress != nil else { return limits }
-        var own: GatewayConfiguration = self
+        guard let broker = ownBroker, broker.siteAddress != nil else { return limits }
+        var own = self
         own.uploads.removeAll { siteElements.contains(ElementName("upload", $0.name)) }
         own.monitoring.notifiers.removeAll { siteElements.contains(ElementName("notify", $0.name)) }
         let (filters, narrowed) = BrokerTopics(own, at: broker.name).denials
-        let common: [String] = [BrokerTopics.valuesFilter] + BrokerTopics.reservedFilters
+        let common = [BrokerTopics.valuesFilter] + BrokerTopics.reservedFilters
         limits.topicsOfPeers = Set(filters.filter { !common.contains($0) }.flatMap { narrowed[$0] ?? [$0] })
         // A rule of this board may switch a relay of the site.
         limits.commands = commandPatterns(of: devices(at: broker.name))
@@ -48,8 +48,8 @@ extension GatewayConfiguration {
     }
 
     private func commandPatterns(of devices: [DeviceConfiguration]) -> Set<String> {
-        let ofAlarms: [String] = monitoring.alarms.flatMap { $0.command.prefix(1) + $0.clearCommand.prefix(1) }
-        let guarded: Set<String> = Set(
+        let ofAlarms = monitoring.alarms.flatMap { $0.command.prefix(1) + $0.clearCommand.prefix(1) }
+        let guarded = Set(
             monitoring.controls.flatMap(\.devices) + ofAlarms + relays.filter { !$0.protections.isEmpty }.map(\.device))
         return Set(devices.filter { guarded.contains($0.id) }.flatMap { $0.mqtt?.commandPatterns ?? [] })
     }
@@ -59,19 +59,19 @@ extension MQTTSource {
     /// Each product also takes commands at other topics than the one that Covey uses.
     fileprivate var commandPatterns: [String] {
         guard let commands else { return [] }
-        let topic: String = commands.topic.escapedForPattern
-        var levels: [String] = Array(TopicFilter.split(topic).map(String.init).dropLast())
-        let base: String = levels.joined(separator: "/")
+        let topic = commands.topic.escapedForPattern
+        var levels = Array(TopicFilter.split(topic).map(String.init).dropLast())
+        let base = levels.joined(separator: "/")
         switch commands.dialect {
         case .tasmota:
-            guard let prefix: Int = levels.firstIndex(of: "cmnd") else { return [topic] }
-            let name: Int = prefix + 1 < levels.count ? prefix + 1 : max(prefix - 1, 0)
+            guard let prefix = levels.firstIndex(of: "cmnd") else { return [topic] }
+            let name = prefix + 1 < levels.count ? prefix + 1 : max(prefix - 1, 0)
             levels[name] = "tasmotas"
             // Each one also obeys the topic of its group, and a fallback topic that it makes from its address.
             return [base + "/*", levels.joined(separator: "/") + "/*", "cmnd/*_fb/*"]
         case .shelly: return [topic, base + "/command", base + "/command/*"]
         case .zigbee2mqtt:
-            let bridge: String = decoding.baseTopic.escapedForPattern
+            let bridge = decoding.baseTopic.escapedForPattern
             // Its address works in place of its name, and a request could rename it.
             return [topic, base + "/*/set", bridge + "/0x*/set"].flatMap { [$0, $0 + "/*"] } + [
                 bridge + "/bridge/request/*"

@@ -92,15 +92,15 @@ extension LocalPort {
     {
         var due = clock.now
         while true {
-            let isRegular: Bool = due <= clock.now
+            let isRegular = due <= clock.now
             try await body()
             if isRegular { due = max(due.advanced(by: interval), clock.now) }
-            let answersFrom: MonotonicInstant = clock.now.advanced(by: .seconds(2))
-            var isAsked: Bool = false
+            let answersFrom = clock.now.advanced(by: .seconds(2))
+            var isAsked = false
             repeat {
                 heartbeat()
                 try Task.checkCancellation()
-                let end: MonotonicInstant = min(due, clock.now.advanced(by: .seconds(10)))
+                let end = min(due, clock.now.advanced(by: .seconds(10)))
                 if answersQuestions {
                     isAsked = try await waitForQuestion(until: end) && clock.now >= answersFrom
                 } else {

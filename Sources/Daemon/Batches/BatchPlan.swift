@@ -121,7 +121,7 @@ package struct BatchPlan: Sendable {
         var others: Set<Int> = []
         var devicesOnPeers: Set<DeviceID> = []
         for (index, decision) in zip(offered, decisions) where decision != .process {
-            let claim: Claim = claims[index]
+            let claim = claims[index]
             others.insert(index)
             stoodBy.insert(claim.place)
             if claim.inbound.isFurtherCopy { continue }
@@ -129,9 +129,9 @@ package struct BatchPlan: Sendable {
                 if repeated.insert(claim.place).inserted { countDuplicate(claim.device ?? Ledger.unrouted) }
             } else if isShared, !claim.route.topic.isImplied || claim.inbound.message.presence == nil {
                 devicesOnPeers.formUnion(claim.deaths + [claim.device].compactMap(\.self))
-                let mayDropValues: Bool =
+                let mayDropValues =
                     claim.route.device.rules.mayDropValues || claim.readers.contains(where: \.rules.mayDropValues)
-                guard let device: DeviceID = claim.device, mayDropValues else { continue }
+                guard let device = claim.device, mayDropValues else { continue }
                 peerMessages.append(
                     PeerMessage(device: device, topic: claim.inbound.message.topic, uptime: claim.time.timestamp.uptime)
                 )
@@ -154,13 +154,13 @@ package struct BatchPlan: Sendable {
 
     /// Most devices have one message in a batch.
     mutating func reserveShares() {
-        let count: Int = min(claims.count, Limits.devices)
+        let count = min(claims.count, Limits.devices)
         indexes.reserveCapacity(count)
         shares.reserveCapacity(count)
     }
 
     mutating func add(_ message: consuming RoutedMessage, for device: DeviceID, on route: BrokerRoute) {
-        if let index: Int = indexes[device] { return shares[index].messages.append(message) }
+        if let index = indexes[device] { return shares[index].messages.append(message) }
         indexes[device] = shares.count
         shares.append(Share(device: device, route: route, messages: [message]))
     }
@@ -209,7 +209,7 @@ package struct BatchPlan: Sendable {
         var entries: [Entry] = []
         entries.reserveCapacity(readings.count)
         for place in readings.indices {
-            let mark: DeliveryMark? = session.flatMap { self.mark(at: place, session: $0) }
+            let mark = session.flatMap { self.mark(at: place, session: $0) }
             guard !readings[place].isEmpty || mark != nil || !stamps[place].isEmpty else { continue }
             entries.append(readings[place], mark: mark, stamps: stamps[place], of: broker)
         }

@@ -57,7 +57,7 @@ package struct BatchPlanner: Sendable {
     /// Returns `true` if no route has the topic.
     package mutating func isUnknown(_ message: Message) -> Bool {
         guard !isSetAside(message) else { return false }
-        let slot: Int? = crashGuard?.begin(message)
+        let slot = crashGuard?.begin(message)
         defer { crashGuard?.end(slot) }
         return router.route(message).rejections.contains { $0.reason == .unknownTopic }
     }
@@ -74,7 +74,7 @@ package struct BatchPlanner: Sendable {
     ) -> BatchPlan {
         var plan = BatchPlan(batch.messages, usesStamps: usesStamps)
         plan.claims.reserveCapacity(batch.messages.count)
-        let messages: [InboundMessage] = batch.messages
+        let messages = batch.messages
         for place in messages.indices where !surroundings.isAnnouncement(messages[place].message.topic) {
             route(messages[place], at: place, time: times[place], isStored: stored.contains(place), surroundings, &plan)
         }
@@ -85,8 +85,8 @@ package struct BatchPlanner: Sendable {
         _ inbound: InboundMessage, at place: Int, time: MessageTime, isStored: Bool, _ surroundings: Surroundings,
         _ plan: inout BatchPlan
     ) {
-        let isStamped: Bool = plan.usesStamps && inbound.stamp != nil
-        let routes: [BrokerRoute] = routes
+        let isStamped = plan.usesStamps && inbound.stamp != nil
+        let routes = routes
         func claim(_ route: Int, for device: DeviceID?) -> Claim {
             Claim(inbound, place: place, time: time, route: routes[route], device: device)
         }
@@ -99,9 +99,9 @@ package struct BatchPlanner: Sendable {
             plan.reject(.setAside(inbound.message), of: Ledger.unrouted)
             return claimStamp(on: router.routes(matching: inbound.message.topic))
         }
-        let slot: Int? = crashGuard?.begin(inbound.message)
+        let slot = crashGuard?.begin(inbound.message)
         defer { crashGuard?.end(slot) }
-        let routing: TopicRouter.Routing = router.route(inbound.message)
+        let routing = router.route(inbound.message)
         if !routing.idleRoutes.isEmpty { claimStamp(on: routing.idleRoutes) }
         senders.observe(inbound.message, routing, time: time, in: surroundings, &plan.directives)
         // The sensor has said `Online` at the new broker long before the old one misses it.
@@ -110,7 +110,7 @@ package struct BatchPlanner: Sendable {
             return claimStamp(on: routing.targets.map(\.route))
         }
         for rejection in routing.rejections where !inbound.isFurtherCopy { plan.unrouted.append((place, rejection)) }
-        let firstClaim: Int = plan.claims.count
+        let firstClaim = plan.claims.count
         for target in routing.targets {
             plan.claims.append(claim(target.route, for: target.device))
             if routes[target.route].kind == .sparkplug { followSparkplug(of: target.device, surroundings, &plan) }
@@ -122,12 +122,12 @@ package struct BatchPlanner: Sendable {
 
     /// Gives the last claim the decoder that knows the node's births, and adds the deaths that its message implies.
     private mutating func followSparkplug(of node: DeviceID, _ surroundings: Surroundings, _ plan: inout BatchPlan) {
-        let claim: Claim = plan.claims.removeLast()
+        let claim = plan.claims.removeLast()
         let (decoder, request) = sparkplug.receive(
             claim.inbound.message, now: surroundings.now, wall: surroundings.wall)
         if let request { plan.directives.append(.request(request)) }
-        let deaths: [DeviceID] = deaths(after: node, on: claim.route, surroundings)
-        let isStamped: Bool = claim.inbound.stamp != nil
+        let deaths = deaths(after: node, on: claim.route, surroundings)
+        let isStamped = claim.inbound.stamp != nil
         plan.claims.append(claim.with(extras: Claim.Extras(decoder: decoder, deaths: isStamped ? deaths : [])))
         for device in deaths where !isStamped {
             plan.claims.append(claim.with(device: device, extras: Claim.Extras(decoder: SparkplugHost.offline)))
@@ -140,7 +140,7 @@ package struct BatchPlanner: Sendable {
         let readers = routes.readers(of: routing) { device in claims.first { $0.device == device }?.extras?.decoder }
         for target in routing.targets where MessageOverlap.concerns(target.device, among: readers) {
             guard let index = claims.firstIndex(where: { $0.device == target.device }) else { continue }
-            var extras: Claim.Extras = claims[index].extras ?? Claim.Extras()
+            var extras = claims[index].extras ?? Claim.Extras()
             extras.readers = readers
             claims[index] = claims[index].with(extras: extras)
         }
@@ -150,7 +150,7 @@ package struct BatchPlanner: Sendable {
     /// That is not possible for messages whose routing has effects.
     private mutating func mayRepeat(_ message: Message) -> Bool {
         guard !isSetAside(message) else { return false }
-        let matching: [Int] = router.routes(matching: message.topic)
+        let matching = router.routes(matching: message.topic)
         return !matching.contains { routes[$0].kind == .sparkplug }
     }
 
@@ -181,10 +181,10 @@ package struct BatchPlanner: Sendable {
     }
 
     private mutating func assign(_ claim: Claim, series: SeriesInUse?, _ plan: inout BatchPlan) {
-        if let mark: StampMark = claim.mark { plan.add(mark, at: claim.place) }
-        guard let device: DeviceID = claim.device else { return }
-        let inbound: InboundMessage = claim.inbound
-        let route: BrokerRoute = claim.route
+        if let mark = claim.mark { plan.add(mark, at: claim.place) }
+        guard let device = claim.device else { return }
+        let inbound = claim.inbound
+        let route = claim.route
         guard inbound.oversize == 0 else {
             let detail = "\(inbound.message.topic): \(inbound.oversize) bytes, at most \(Limits.payloadBytes) are taken"
             return plan.reject(Rejection(.tooLarge, detail), of: device)
@@ -203,7 +203,7 @@ package struct BatchPlanner: Sendable {
             plan.add(message, for: device, on: route)
         }
         if let series, !claim.readers.isEmpty {
-            let slot: Int? = crashGuard?.begin(inbound.message)
+            let slot = crashGuard?.begin(inbound.message)
             let overlap = MessageOverlap(inbound.message, readers: claim.readers, device: device, series: series)
             crashGuard?.end(slot)
             for part in overlap.parts { add(for: device, part.decoded, part: part) }

@@ -11,7 +11,7 @@ extension LinkBatch {
     package func suspects(usesStamps: Bool) -> StoredMessages {
         var suspects = StoredMessages()
         for place in messages.indices where !usesStamps || messages[place].stamp == nil {
-            let inbound: InboundMessage = messages[place]
+            let inbound = messages[place]
             suspects.add(
                 at: place, messageID: inbound.messageID, qos: inbound.qos, isRedelivery: inbound.isRedelivery,
                 isQueued: inbound.isQueued, hasRestartedID: inbound.hasRestartedID,

@@ -30,7 +30,7 @@ package struct MessageTime: Sendable {
         var times = batch.messages.map { inbound in
             let arrival = timestamp.earlier(by: Microseconds(inbound.arrival.duration(to: now).nanoseconds / 1000))
             guard let received = inbound.stamp else {
-                let since: Timestamp? = inbound.retainedStamp.map { time(ofRetained: $0, arrival: arrival, anchors) }
+                let since = inbound.retainedStamp.map { time(ofRetained: $0, arrival: arrival, anchors) }
                 return MessageTime(timestamp: arrival, isQueued: inbound.isQueued, retainedSince: since)
             }
             guard let time = received.time(arrival: arrival, anchors: anchors) else {
@@ -50,7 +50,7 @@ package struct MessageTime: Sendable {
     private static func time(ofRetained received: ReceivedStamp, arrival: Timestamp, _ anchors: [ClockAnchor])
         -> Timestamp
     {
-        let age: Int64 = max(0, arrival.wall.rawValue - received.stamp.time.rawValue)
+        let age = max(0, arrival.wall.rawValue - received.stamp.time.rawValue)
         return received.time(arrival: arrival, anchors: anchors) ?? arrival.earlier(by: Microseconds(age * 1000))
     }
 

@@ -17,7 +17,7 @@ struct SenderNews: Sendable {
     mutating func setRoutes(_ routes: [BrokerRoute]) {
         bridges = [:]
         for route in routes where !route.topic.isImplied {
-            guard let base: String = route.bridgeBase else { continue }
+            guard let base = route.bridgeBase else { continue }
             bridges[Zigbee2MQTTTopic.stateTopic(ofBridge: base), default: (base, [])].routes.append(route)
         }
     }
@@ -30,15 +30,15 @@ struct SenderNews: Sendable {
         guard message.payload.count < 24, [UInt8(ascii: "e"), UInt8(ascii: "}")].contains(message.payload.last),
             !surroundings.hasLostAddress
         else { return }
-        if let isOnline: Bool = message.presence {
+        if let isOnline = message.presence {
             directives += (routing.targets.map(\.device) + routing.strangers).map { .presence($0, isOnline: isOnline) }
             // Of the products with a will, only ESPHome does not declare its sleep, so that Covey must guess it.
             guard isOnline, !message.isRetained, message.topic.hasSuffix("/status") else { return }
             if births.count >= Limits.devices { births = [:] }
             for device in routing.strangers { births[device] = time.timestamp.uptime }
         } else if let (base, routes) = bridges[message.topic], message.hasWillPayload || message.hasBirthPayload {
-            let isOnline: Bool = message.hasBirthPayload
-            if isOnline, let birth: Timestamp = message.isRetained ? time.retainedSince : time.timestamp {
+            let isOnline = message.hasBirthPayload
+            if isOnline, let birth = message.isRetained ? time.retainedSince : time.timestamp {
                 replay.noteBirth(of: base, at: birth.uptime)
             }
             directives.append(
@@ -53,7 +53,7 @@ struct SenderNews: Sendable {
 
     /// Several entries may have the id `{device}`, so those of other products are among the result.
     private func devices(of routes: [BrokerRoute], _ surroundings: BatchPlanner.Surroundings) -> [DeviceID] {
-        let ids: Set<String> = Set(routes.map(\.topic.id))
+        let ids = Set(routes.map(\.topic.id))
         return surroundings.devices().filter { ids.contains($0.id.rawValue) || ids.contains($0.pattern) }.map(\.id)
     }
 }

@@ -8,8 +8,8 @@ import TOMLConfiguration
 extension [BrokerRoute] {
     /// These routes, followed by the implied ones that they do not cover.
     package var includingImplied: [BrokerRoute] {
-        var filters: [String: [String]] = Dictionary(grouping: self, by: \.topic.id).mapValues(\.subscriptions)
-        var all: [BrokerRoute] = self
+        var filters = Dictionary(grouping: self, by: \.topic.id).mapValues(\.subscriptions)
+        var all = self
         func add(_ topic: String, id: String, beside known: [String], like route: BrokerRoute) {
             guard var implied = try? TopicRoute(filter: TopicFilter(topic), id: id),
                 !known.contains(where: { BrokerTopics.filter($0, covers: implied.filter.subscription) })
@@ -26,7 +26,7 @@ extension [BrokerRoute] {
             for topic in route.impliedTopics {
                 add(topic, id: route.topic.id, beside: filters[route.topic.id] ?? [], like: route)
             }
-            guard let base: String = route.bridgeBase, bridges.insert(base).inserted else { continue }
+            guard let base = route.bridgeBase, bridges.insert(base).inserted else { continue }
             add(
                 Zigbee2MQTTTopic.stateTopic(ofBridge: base), id: Zigbee2MQTTTopic.bridgeState.device,
                 beside: subscriptions, like: route)
@@ -46,14 +46,14 @@ extension BrokerRoute {
         if kind == .zigbee2mqtt, device.mqtt?.discovery == nil { return decoding.baseTopic }
         if let discovery = device.mqtt?.discovery, discovery.format == .zigbee2mqtt { return discovery.base }
         // Its announcements for Home Assistant do not name the base topic.
-        let usual: String = DecoderSettings().baseTopic
+        let usual = DecoderSettings().baseTopic
         return topic.filter.text.hasPrefix(usual + "/") ? usual : nil
     }
 
     /// There are none if the device stands for several senders, as the will of one must not end the values of all.
     fileprivate var impliedTopics: [String] {
-        guard let source: MQTTSource = device.mqtt, source.discovery == nil, topic.naming == .level,
-            let implied: DecoderKind.ImpliedTopics = kind.impliedTopics
+        guard let source = device.mqtt, source.discovery == nil, topic.naming == .level,
+            let implied = kind.impliedTopics
         else { return [] }
         func levels(_ topic: String) -> [String] { TopicFilter.split(topic).map(String.init) }
         guard let (prefix, endings) = implied(levels(topic.filter.text)),

@@ -36,7 +36,7 @@ package final class BrokerRoute: Sendable, Equatable {
         self.descriptions = descriptions
         self.comesLast = comesLast
         source = announced.map { .announcement(paths: $0.paths) } ?? .settings(decoding, kind)
-        let reader: any Decoder = announced?.decoder(zone: decoding.zone) ?? kind.makeDecoder(decoding)
+        let reader = announced?.decoder(zone: decoding.zone) ?? kind.makeDecoder(decoding)
         decoder = descriptions?.describing(reader, settings: decoding) ?? reader
         var naming: [String] = []
         if case .payload(let paths) = topic.naming { naming = ["device " + FingerprintText.list(paths)] }
@@ -88,9 +88,9 @@ extension GatewayConfiguration {
         from broker: String, catalog: (AnnouncementSource) -> DeviceCatalog = { DeviceCatalog($0) }
     ) throws -> [BrokerRoute] {
         let feed = BrokerConfiguration.feed(of: broker)
-        let sources: [MQTTSource] = sources(at: broker)
-        let timers: [DeadManTimer] = sources.compactMap(\.commands?.reportedTimer)
-        let describing: [AnnouncementSource] = sources.filter(\.onlyDescribes).compactMap(\.discovery)
+        let sources = sources(at: broker)
+        let timers = sources.compactMap(\.commands?.reportedTimer)
+        let describing = sources.filter(\.onlyDescribes).compactMap(\.discovery)
         let hasEntries = sources.contains { !$0.topics.isEmpty }
         let descriptions = TopicDescriptions(hasEntries ? Set(sources.compactMap(\.describingSource)).map(catalog) : [])
         return try devices.flatMap { device -> [BrokerRoute] in
@@ -106,7 +106,7 @@ extension GatewayConfiguration {
                 }
             }
             return try source.routes(id: device.id).map { route, decoding in
-                var decoding: DecoderSettings = decoding
+                var decoding = decoding
                 if source.decoder == .shelly { decoding.deadManTimers = timers }
                 return BrokerRoute(
                     topic: route, device: device, kind: source.decoder, decoding: decoding, descriptions: descriptions)
@@ -116,7 +116,7 @@ extension GatewayConfiguration {
 
     /// Returns the announced topics that no entry reads. Only their devices are certain to get values.
     package func unreadFeeds(of catalog: DeviceCatalog, at broker: String) -> [DeviceCatalog.Feed] {
-        let routes: [TopicRoute] = sources(at: broker).flatMap(\.topics).compactMap {
+        let routes = sources(at: broker).flatMap(\.topics).compactMap {
             try? TopicRoute(filter: TopicFilter($0), id: "reader")
         }
         var readers = TopicRouter(routes: routes, roster: DeviceRegistry())

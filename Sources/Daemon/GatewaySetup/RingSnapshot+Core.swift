@@ -20,9 +20,9 @@ extension RingSnapshot {
     /// - Parameter scope: Gets a series, and the name of the gateway that has stored it.
     package init(of core: GatewayCore, owners: LogOwners, boot: BootID, scope: (Series, String) -> Scope) {
         self.init()
-        let entries: [LatestTable.Entry] = core.latest.allEntries + core.copiedLatest.allEntries
-        let scopes: [Scope] = entries.map { scope($0.stored.reading.series, owners[$0].name) }
-        let values: [NewestValue] = core.values(of: zip(entries, scopes).map { ($0, $1 == .common) }, owners: owners)
+        let entries = core.latest.allEntries + core.copiedLatest.allEntries
+        let scopes = entries.map { scope($0.stored.reading.series, owners[$0].name) }
+        let values = core.values(of: zip(entries, scopes).map { ($0, $1 == .common) }, owners: owners)
         latest = zip(values, scopes).map { value, scope in
             let item = NativeBatch.Item(value.entry.stored, clock: core.ring.clock)
             var entry = Entry(

@@ -26,7 +26,7 @@ package struct RunningConfiguration: Sendable {
         }
 
         package init(_ faults: ConfigurationErrors) {
-            let count: String = faults.errors.count == 1 ? "an error" : "\(faults.errors.count) errors, the first"
+            let count = faults.errors.count == 1 ? "an error" : "\(faults.errors.count) errors, the first"
             reason = "\(faults.path) has \(count) in line \(faults.errors.first?.line ?? 1); run sudo covey check"
             errors = faults.lines
         }

@@ -11,19 +11,19 @@ extension GatewayConfiguration {
     package func questions(for series: Series, readAs id: String, at time: UnixTime) -> [(
         message: Message, broker: String
     )] {
-        let readers: [DeviceConfiguration] = possibleReaders(of: id)
-        let mayBeForeign: Bool = Set(readers.compactMap(\.mqtt?.decoder)).count > 1
+        let readers = possibleReaders(of: id)
+        let mayBeForeign = Set(readers.compactMap(\.mqtt?.decoder)).count > 1
         return readers.compactMap { entry in
-            guard let mqtt: MQTTSource = entry.mqtt, let question: DecoderKind.Question = mqtt.decoder.question else {
+            guard let mqtt = entry.mqtt, let question = mqtt.decoder.question else {
                 return nil
             }
-            let device: String = series.device.rawValue
-            let name: String =
+            let device = series.device.rawValue
+            let name =
                 DevicePattern(entry.id).map { String(device.dropFirst($0.prefix.count).dropLast($0.suffix.count)) }
                 ?? device
-            let metric: String = entry.rules.first { $0.rename == series.metric }?.pattern.pattern ?? series.metric
+            let metric = entry.rules.first { $0.rename == series.metric }?.pattern.pattern ?? series.metric
             return mqtt.topics.lazy.compactMap { topic in
-                let levels: [String] = TopicFilter.split(topic).map {
+                let levels = TopicFilter.split(topic).map {
                     $0 == DevicePattern.placeholder ? name : String($0)
                 }
                 var wanted = DecoderKind.Wanted(levels: levels, name: name, metric: metric, time: time)

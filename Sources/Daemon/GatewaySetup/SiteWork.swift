@@ -25,9 +25,9 @@ extension GatewayConfiguration {
         let switching = relays.map { duty(of: $0).following(leader(of: $0.device)) }
         let commanding = sharedCommandTakers.filter { !isRelay($0) }.map(duty(ofCommandsTo:))
         let rules: [Duty?] = monitoring.alarms.map { duty(of: $0) } + derived + switching + commanding
-        let work: [Duty?] = polling + rules + notifiers + uploads.map { duty(of: $0) }
+        let work = polling + rules + notifiers + uploads.map { duty(of: $0) }
         // Leaders go first, so that their followers move in the same step.
-        var all: [Duty] = groups.map(duty(ofGroup:)) + work.compactMap(\.self)
+        var all = groups.map(duty(ofGroup:)) + work.compactMap(\.self)
         all += windowLengths.map(duty(ofWindows:))
         all += sharedDerivations(brokers).map(\.duty)
         return all + sharedAlarms(brokers).flatMap { Set($0.duties.values).sorted { $0.name < $1.name } }
@@ -45,15 +45,15 @@ extension GatewayConfiguration {
     /// and that reads it, although gateways may have different elements. Too many elements share one duty.
     private func sharedAlarms(_ brokers: Set<String>) -> [(rule: DutyID, duties: [String: Duty])] {
         guard site == nil, !brokers.isEmpty else { return [] }
-        let results: [String] = sharedDerivations(brokers).isEmpty ? [] : [DeviceID.derived.rawValue]
-        let ids: Set<String> = Set(devices.filter { $0.isRead(from: brokers) }.map(\.id) + results)
-        let matches: [[String]] = monitoring.alarms.map { alarm in
+        let results = sharedDerivations(brokers).isEmpty ? [] : [DeviceID.derived.rawValue]
+        let ids = Set(devices.filter { $0.isRead(from: brokers) }.map(\.id) + results)
+        let matches = monitoring.alarms.map { alarm in
             ids.filter { DevicePattern($0) != nil || DeviceID(validating: $0).map(alarm.mayMatch) == true }.sorted()
         }
-        let areFew: Bool = matches.joined().count <= 1024
+        let areFew = matches.joined().count <= 1024
         return zip(monitoring.alarms, matches).map { alarm, ids in
-            let variant: String = ([alarm.series.pattern] + (areFew ? [] : ids)).joined(separator: "\n")
-            let duties: [(String, Duty)] = ids.map {
+            let variant = ([alarm.series.pattern] + (areFew ? [] : ids)).joined(separator: "\n")
+            let duties = ids.map {
                 (
                     $0,
                     Duty(
@@ -189,13 +189,13 @@ extension GatewayConfiguration {
     ///
     /// - Parameter id: As for ``route(of:)``.
     package func bridge(of id: String) -> DeviceID? {
-        let bridges: [DeviceID?] = possibleReaders(of: id).map(\.bridge)
+        let bridges = possibleReaders(of: id).map(\.bridge)
         return Set(bridges).count == 1 ? bridges[0] : nil
     }
 
     /// Several elements may have one id, such as `{device}`. Nothing records which of them reads a device.
     package func possibleReaders(of id: String) -> [DeviceConfiguration] {
-        let ids: [String] = elements(of: id).map(\.id)
+        let ids = elements(of: id).map(\.id)
         return devices.filter { ids.contains($0.id) }
     }
 
@@ -206,9 +206,9 @@ extension GatewayConfiguration {
         var rules = RuleSet()
         rules.sharesBroker = site == nil && devices.contains { $0.isRead(from: brokers) }
         rules.sharedDerivations = Dictionary(sharedDerivations(brokers).map { (duty(of: $0).id, $1.id) }) { $1 }
-        let alarms: [DutyID: [String: Duty]] = Dictionary(sharedAlarms(brokers).map { ($0, $1) }) { $1 }
+        let alarms = Dictionary(sharedAlarms(brokers).map { ($0, $1) }) { $1 }
         rules.sharedAlarmDuty = { [self] rule, device in
-            let ids: [String] =
+            let ids =
                 device == .derived ? [device.rawValue] : elements(of: device.rawValue).map(\.id).sorted()
             return ids.lazy.compactMap { alarms[rule]?[$0]?.id }.first
         }

@@ -40,7 +40,7 @@ package struct BrokerSnapshot: Sendable {
 
     /// How long it has been connected without a message, once that is longer than the configured alarm.
     func silence(now: MonotonicInstant) -> Duration? {
-        guard link.isSilent, !isStandby, let silence: Duration = (link.lastMessageAt ?? link.since)?.duration(to: now)
+        guard link.isSilent, !isStandby, let silence = (link.lastMessageAt ?? link.since)?.duration(to: now)
         else { return nil }
         return hasOnlySlowSensors && silence < Self.silenceOfSlowSensors ? nil : silence
     }

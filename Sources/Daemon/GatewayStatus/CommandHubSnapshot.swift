@@ -29,7 +29,7 @@ package struct CommandHubSnapshot: Sendable {
     }
 
     var conditions: [Condition] {
-        let singleVoters: [Condition] = gatewayCount >= 3 ? buckets.compactMap(\.singleVoterCondition) : []
+        let singleVoters = gatewayCount >= 3 ? buckets.compactMap(\.singleVoterCondition) : []
         return buckets.flatMap(\.conditions) + singleVoters + problems
     }
 
@@ -91,7 +91,7 @@ package struct BucketSnapshot: Sendable {
     /// Voters can be added only while a majority runs, so the warning must come before the failure.
     var singleVoterCondition: Condition? {
         guard status.voters.count == 1 else { return nil }
-        let name: String = configuration.name
+        let name = configuration.name
         return Condition(
             .bucketSingleVoter, name, "bucket \(name) has only the voter \(status.voters[0]), and would stop with it",
             remedy: "run covey state voters \(name) add GATEWAY for two more gateways")

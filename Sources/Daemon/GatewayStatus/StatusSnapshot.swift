@@ -77,8 +77,8 @@ package final class StatusSnapshot: Sendable {
         self.overlay = overlay
         self.configuration = configuration
         self.now = now
-        let before: [Condition] = conditionsOfParts
-        var after: [Condition] = conditionsOfProcess + references
+        let before = conditionsOfParts
+        var after = conditionsOfProcess + references
         let own = monitor.history.withLock { history in
             after += history.losses(
                 of: core, brokers: brokers, monitoring: monitoring, lastRejections: devices.lastRejections,

@@ -57,9 +57,9 @@ struct Chip: ~Copyable {
     /// Lets the pull resistor charge the cable. The kernel's debounce would keep a level that it has sampled meanwhile
     /// until the next edge.
     private func charge(_ number: UInt32, for wanted: covey_gpio_settings) {
-        var request: covey_gpio_settings = wanted
+        var request = wanted
         request.debounce_us = 0
-        guard let line: OpaquePointer = library.line_request(handle, number, &request) else { return }
+        guard let line = library.line_request(handle, number, &request) else { return }
         usleep(Self.chargingMicroseconds)
         library.line_release(line)
     }
@@ -86,9 +86,9 @@ extension Chip {
     private static let headerLabels: [String] = ["pinctrl-rp1", "pinctrl-bcm2711", "pinctrl-bcm2835"]
 
     private static func path(of text: String, _ library: covey_gpio_library) throws(GPIOError) -> String {
-        let path: String = text.hasPrefix("/") ? text : "/dev/" + text
-        let meansHeader: Bool = path == "/dev/gpiochip0"
-        let exists: Bool = access(path, F_OK) == 0
+        let path = text.hasPrefix("/") ? text : "/dev/" + text
+        let meansHeader = path == "/dev/gpiochip0"
+        let exists = access(path, F_OK) == 0
         if exists, !meansHeader { return path }
         let labelled = present(library).filter { meansHeader ? headerLabels.contains($0.label) : $0.label == text }
         if exists, labelled.count != 1 { return path }

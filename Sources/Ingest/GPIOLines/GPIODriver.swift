@@ -60,10 +60,10 @@ package final class GPIODriver: Driver {
         if let fault = settings.fault {
             throw GPIOError(.invalidSettings, place: settings.place, message: fault)
         }
-        if !memory.withLock(\.hasRun), let count: UInt64 = port.countedPulses {
+        if !memory.withLock(\.hasRun), let count = port.countedPulses {
             memory.withLock { $0 = Memory(count: count, hasRun: true) }
         }
-        let lastRate: Sample? = settings.mode == .frequency ? await port.lastSample("frequency") : nil
+        let lastRate = settings.mode == .frequency ? await port.lastSample("frequency") : nil
         let wakeup: Wakeup
         do {
             wakeup = try Wakeup()
@@ -91,7 +91,7 @@ package final class GPIODriver: Driver {
             LineMachine.Plan(settings, isDebouncedByKernel: line.isDebouncedByKernel),
             level: level, from: from, until: clock.now.nanoseconds, settlingTime: settings.settlingTime.nanoseconds,
             count: before.count, isResumed: before.hasRun)
-        if let hertz: Double = lastRate?.value.asNumber { machine.resume(hertz: hertz) }
+        if let hertz = lastRate?.value.asNumber { machine.resume(hertz: hertz) }
 
         while !Task.isCancelled {
             deliver(&machine, missedBefore: before.missed, to: port)

@@ -174,8 +174,8 @@ extension LineMachine {
 extension LineMachine {
     /// Makes the first reading when the settling time is over.
     private mutating func reportFirstLevel(at now: Int64) {
-        guard let first: FirstLevel = firstLevel, first.dueAt <= now else { return }
-        let change: Debouncer.Change? = debouncer?.stableChange(at: first.dueAt)
+        guard let first = firstLevel, first.dueAt <= now else { return }
+        let change = debouncer?.stableChange(at: first.dueAt)
         begin(with: change?.level ?? first.level, at: change?.nanoseconds ?? first.readAt)
     }
 

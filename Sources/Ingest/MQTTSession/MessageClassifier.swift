@@ -138,7 +138,7 @@ package struct MessageClassifier: Sendable {
         }
         var isRedelivery = isResent && !hasRestartedIDs
         if packet.qos > 0 {
-            if let highest: UInt16 = highestID { highestID = packet.messageID > highest ? packet.messageID : nil }
+            if let highest = highestID { highestID = packet.messageID > highest ? packet.messageID : nil }
             if isRedelivery {
                 isRedelivery = !unstored[packet.messageID]
             } else {

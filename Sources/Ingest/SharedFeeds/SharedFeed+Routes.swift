@@ -71,7 +71,7 @@ extension SharedFeed {
     /// Claims the backup routes that have no primary. Returns `true` if there were any.
     @discardableResult
     private mutating func claimOrphans(now: MonotonicInstant) -> Bool {
-        let orphans: [RouteID] = routes.backup.filter { route in
+        let orphans = routes.backup.filter { route in
             !isLeftToPeer(route) && !peers.contains { isPresent($0.node) && $0.isPrimary(for: route) }
         }
         guard !orphans.isEmpty else { return false }
@@ -108,7 +108,7 @@ extension SharedFeed {
     @discardableResult
     mutating func yieldRoutes() -> Bool {
         guard !canStore else { return false }
-        let yielded: [RouteID] = routes.primary.filter(isLeftToPeer)
+        let yielded = routes.primary.filter(isLeftToPeer)
         guard !yielded.isEmpty else { return false }
         routes.revision += 1
         routes.primary = routes.primary.subtracting(yielded)

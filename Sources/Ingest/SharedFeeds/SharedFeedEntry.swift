@@ -44,7 +44,7 @@ package struct SharedFeedEntry: Hashable, Sendable {
     /// | revision | varint. There are ``routePages`` of this revision |
     /// | more | ignored: fields of later versions |
     package var pages: [[UInt8]] {
-        let bits: [Bool] = [true, !isCurrent, true, hasSession, !canStore]
+        let bits = [true, !isCurrent, true, hasSession, !canStore]
         let flags: UInt64 = bits.indices.filter { bits[$0] }.reduce(0) { $0 | 1 << UInt64($1) }
         return paginate([]) { _ in [flags, routes.revision] }
     }

@@ -78,8 +78,8 @@ struct PlantCommand: AsyncParsableCommand {
     }
 
     private func history(of seed: UInt64) -> PlantHistory {
-        let recording: RuleRecording? = record == nil ? nil : RuleRecording()
-        let history: PlantHistory = PlantHistory.run(
+        let recording = record == nil ? nil : RuleRecording()
+        let history = PlantHistory.run(
             scenario(of: seed), seed: seed, recording: recording, tracer: trace ? { print($0) } : nil)
         if let record, let recording { write(recording.text, to: "\(record)/\(scenario ?? "random")-\(seed).txt") }
         return history

@@ -23,8 +23,8 @@ struct StartConfiguration {
 
     init(path: String) throws(ConfigurationErrors) {
         // systemd keeps this folder between two attempts.
-        let refusalMark: String? = getenv("RUNTIME_DIRECTORY").map { String(cString: $0) + "/start-refused" }
-        let wasRefused: Bool = refusalMark.map { unlink($0) == 0 } ?? false
+        let refusalMark = getenv("RUNTIME_DIRECTORY").map { String(cString: $0) + "/start-refused" }
+        let wasRefused = refusalMark.map { unlink($0) == 0 } ?? false
         let loader = ConfigurationLoader(path: path)
         // A missing certificate only stops its own link, so missing files are notes here. `covey check` reports them as
         // faults.

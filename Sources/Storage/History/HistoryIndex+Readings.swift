@@ -17,7 +17,7 @@ extension HistoryIndex {
     /// Reads the index, which costs about as much as the plan's limit. The returned scan reads the rest in the ring.
     package func scan(_ plan: QueryPlan, on disk: any Disk, _ selection: SeriesSelection) -> QueryScan {
         var failed: Set<String> = []
-        var limited: QueryPlan = plan
+        var limited = plan
         limited.limit = min(plan.limit, Self.pageLimit)
         while true {
             var search = ReadingSearch(limited, selection, files: files(for: plan, except: failed), folder: folder)
@@ -28,7 +28,7 @@ extension HistoryIndex {
                 failed.insert(error.name)
                 continue
             }
-            var rest: QueryPlan = search.covered.isEmpty ? plan : limited
+            var rest = search.covered.isEmpty ? plan : limited
             rest.exclude(search.covered)
             return QueryScan(rest, on: disk, found: search.readings)
         }

@@ -278,7 +278,7 @@ package struct BlockFrame: Sendable {
         for place in 0..<places.upperBound {
             let clock = try contextSteps.next(limit: contexts.count)
             let slot = Int(slots[place])
-            let index: Int = used[slot]
+            let index = used[slot]
             let uptime = try times.next()
             guard uptime.magnitude <= ClockContext.maxMicroseconds else { throw .invalid("uptime") }
             let value = try ValueReader.read(from: &values, state: &states[slot])

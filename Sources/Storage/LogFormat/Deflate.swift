@@ -38,7 +38,7 @@ enum Deflate {
         _ stream: inout z_stream, _ input: ArraySlice<UInt8>, room: Int,
         _ step: (UnsafeMutablePointer<z_stream>, Int32) -> Int32
     ) -> (output: [UInt8], result: Int32) {
-        var result: Int32 = Z_OK
+        var result = Z_OK
         let output = [UInt8](unsafeUninitializedCapacity: max(room, 1)) { buffer, count in
             input.withUnsafeBufferPointer { source in
                 // zlib only reads the input.

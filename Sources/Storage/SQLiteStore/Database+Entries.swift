@@ -79,7 +79,7 @@ extension Database {
     func scan(_ space: KeySpace, prefix: String, after: String?, limit: Int) throws(KeyValueError) -> [KeyValueEntry] {
         let first = Array(prefix.utf8)
         // UTF-8 has no byte above 0xF4, so that adding one to the last byte never overflows.
-        let end: [UInt8] = first.last.map { first.dropLast() + [$0 + 1] } ?? [0xFF]
+        let end = first.last.map { first.dropLast() + [$0 + 1] } ?? [0xFF]
         // No key lies between a key and the same with a further zero.
         let next: [UInt8] = after.map { [UInt8]($0.utf8) + [0] } ?? []
         let start = next.lexicographicallyPrecedes(first) ? first : next

@@ -60,7 +60,7 @@ extension DataDirectory {
     package func checkBackup() {
         guard state.withLock({ !exchange(&$0.findings.isCheckingBackup, with: true) }) else { return }
         Task(executorPreference: thread) { [self] in
-            let reason: [UInt8]? = try? File.read("\(path)/\(DataFile.backupFailure.pattern)", limit: 1024)
+            let reason = try? File.read("\(path)/\(DataFile.backupFailure.pattern)", limit: 1024)
             state.withLock { state in
                 state.findings.backupFailure = reason.map { String(decoding: $0, as: UTF8.self) }
                 state.findings.isCheckingBackup = false
@@ -117,7 +117,7 @@ extension DataDirectory {
                 .saveFailing, "",
                 "changes are not saved, and a restart would lose them; free space on the card, or replace it (\($0))")
         }
-        let backup: Condition? = findings.backupFailure.map {
+        let backup = findings.backupFailure.map {
             Condition(.backupFailed, "", "the nightly backup has failed: \($0)")
         }
         return [forbiddenFiles ?? unsaved, backup].compactMap(\.self)
@@ -128,9 +128,9 @@ extension DataDirectory {
     }
 
     private var forbiddenFiles: Condition? {
-        let names: [String] = state.withLock { $0.forbidden }.sorted()
-        guard let first: String = names.first else { return nil }
-        let files: String = names.count == 1 ? first : "\(first) and \(names.count - 1) more files"
+        let names = state.withLock { $0.forbidden }.sorted()
+        guard let first = names.first else { return nil }
+        let files = names.count == 1 ? first : "\(first) and \(names.count - 1) more files"
         return Condition(
             .saveFailing, "", "the gateway's user may not read \(files), so changes are not saved; \(ownerRemedy)",
             remedy: ownerRemedy)

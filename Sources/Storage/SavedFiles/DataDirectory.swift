@@ -184,7 +184,7 @@ package final class DataDirectory: Sendable {
 
     /// Call it before a file is first read. It blocks.
     private func checkPermissions(of name: String) {
-        let endings: [String] = ["", DataFile.copySuffix].flatMap { [$0, $0 + "-wal"] }
+        let endings = ["", DataFile.copySuffix].flatMap { [$0, $0 + "-wal"] }
         guard isGateway, endings.contains(where: { File.isForbidden("\(path)/\(name)\($0)") }) else { return }
         state.withLock { _ = $0.forbidden.insert(name) }
         log(.error, name, "\(name) is \(FileDefect.forbidden.rawValue), and stays as it is; \(ownerRemedy)")
@@ -196,7 +196,7 @@ package final class DataDirectory: Sendable {
 
     /// Says how to give the gateway's user the files of a folder back.
     package static func ownerRemedy(for folder: String) -> String {
-        let user: String = getpwuid(geteuid()).map { String(cString: $0.pointee.pw_name) } ?? "\(geteuid())"
+        let user = getpwuid(geteuid()).map { String(cString: $0.pointee.pw_name) } ?? "\(geteuid())"
         return "run sudo chown -R \(user) \(folder), and restart the gateway"
     }
 

@@ -79,7 +79,7 @@ package struct Sensor: Hashable, Sendable {
 
     /// `false` while its habit keeps it off the network.
     func isAwake(at time: Duration) -> Bool {
-        let seconds: Int64 = time.components.seconds
+        let seconds = time.components.seconds
         switch habit {
         case .periodic, .onChange: return true
         case .sleeping(let awakeTime): return seconds % interval.components.seconds < awakeTime.components.seconds

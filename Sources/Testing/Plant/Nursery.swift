@@ -27,7 +27,7 @@ package enum Nursery {
 
     /// The tables for the configuration.
     package static var rules: String {
-        let tables: [String] = controls.map { control in
+        let tables = controls.map { control in
             """
             [[device]]
             id = "\(control.relay.rawValue)"

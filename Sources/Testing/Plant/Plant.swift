@@ -282,7 +282,7 @@ package struct Plant: Sendable {
         let readings = allSensors.filter(isDue).map { (sensor: $0, value: (value(of: $0) * 100).rounded() / 100) }
         var output = Output()
         for (sensor, value) in readings {
-            let isPeriodic: Bool = lastSent.updateValue((value, now), forKey: sensor.name) != nil
+            let isPeriodic = lastSent.updateValue((value, now), forKey: sensor.name) != nil
             if isPeriodic, sensor.losesEvery > 0 {
                 periods[sensor.name, default: 0] += 1
                 if periods[sensor.name, default: 0] % sensor.losesEvery == 1 { continue }

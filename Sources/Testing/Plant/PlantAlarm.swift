@@ -28,7 +28,7 @@ struct PlantAlarm: Sendable {
 
     /// Returns the alarms that the scenario's files send to the phone.
     static func all(in scenario: PlantScenario) -> [PlantAlarm] {
-        var alarms: [PlantAlarm] = scenario.yard == nil ? [] : Yard.alarms
+        var alarms = scenario.yard == nil ? [] : Yard.alarms
         switch scenario.example {
         case nil:
             alarms += Plant.beds.map {

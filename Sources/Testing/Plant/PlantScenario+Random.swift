@@ -91,7 +91,7 @@ extension PlantScenario {
         var faults: [PlantFault] = []
         openHatch(&dice)
         for _ in 0...dice.roll(0...2) {
-            let fault: PlantFault = candidates.remove(at: dice.roll(0...candidates.count - 1))
+            let fault = candidates.remove(at: dice.roll(0...candidates.count - 1))
             faults.append(fault)
             add(.begin(fault))
             wait(dice.pick([0, dice.roll(1...120)]))

@@ -25,8 +25,8 @@ package enum Yard: Sendable {
 
     /// The tables for the configuration.
     package var rules: String {
-        let sleepers: [Sensor] = self == .withSleeps ? [Self.inverter, Self.orchard] : [Self.inverter]
-        let devices: [String] = sleepers.map { sensor in
+        let sleepers = self == .withSleeps ? [Self.inverter, Self.orchard] : [Self.inverter]
+        let devices = sleepers.map { sensor in
             """
             [[device]]
             id = "\(sensor.device)"
@@ -36,7 +36,7 @@ package enum Yard: Sendable {
             sleeps = true
             """
         }
-        let alarms: [String] = Self.alarms.map { alarm in
+        let alarms = Self.alarms.map { alarm in
             """
             [[alarm]]
             name = "\(alarm.name)"

@@ -15,8 +15,8 @@ extension DaemonClient {
     /// Makes the gateway read `covey.toml` again, and waits for that. Throws if it refuses the file.
     package func reload() throws -> ReloadDocument {
         // Each changed connection may take some seconds to close.
-        let answer: Answer = try DaemonClient(path: path, timeout: .seconds(300)).exchange("POST", "/v1/reload")
-        guard let faults: [String] = answer.error?.faults else { return try answer.document() }
+        let answer = try DaemonClient(path: path, timeout: .seconds(300)).exchange("POST", "/v1/reload")
+        guard let faults = answer.error?.faults else { return try answer.document() }
         throw Failure(.unhealthy, printable("the gateway refuses the file: " + faults.joined(separator: "; ")))
     }
 }

@@ -108,7 +108,7 @@ package struct DaemonClient {
 
     private static func endOfLine(in bytes: [UInt8], from start: Int) -> Int? {
         bytes.withUnsafeBytes { buffer in
-            guard let base: UnsafeRawPointer = buffer.baseAddress else { return nil }
+            guard let base = buffer.baseAddress else { return nil }
             return memchr(base + start, 0x0A, buffer.count - start).map { UnsafeRawPointer($0) - base }
         }
     }

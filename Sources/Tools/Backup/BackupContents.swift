@@ -10,7 +10,7 @@ package struct BackupContents: Sendable {
 
     /// Reads the file up to its ring. Returns `nil` unless it begins as a backup does.
     package init?(path: String) {
-        let descriptor: Int32 = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK)
+        let descriptor = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK)
         guard descriptor >= 0 else { return nil }
         defer { close(descriptor) }
         self.init(descriptor: descriptor, name: path)
@@ -21,7 +21,7 @@ package struct BackupContents: Sendable {
             (try? archive.next())?.path == BackupManifest.entry
         else { return nil }
         manifest = BackupManifest((try? archive.readAll(limit: 1 << 20)).flatMap { JSONValue($0) } ?? .null)
-        while let entry: String = (try? archive.next())?.path, !entry.hasPrefix("ring/") {
+        while let entry = (try? archive.next())?.path, !entry.hasPrefix("ring/") {
             guard entry.hasPrefix("data/") else { continue }
             let file = String(entry.trimmingPrefix("data/"))
             dataFiles.insert(DataFile(path: file) == .siteVersions ? DataFile.siteVersions.pattern : file)
@@ -31,8 +31,8 @@ package struct BackupContents: Sendable {
     /// Returns `true` if this backup cannot replace `earlier`. Readings that the ring has overwritten since then do not
     /// count, or no backup would ever replace another.
     package func lacksContents(of earlier: BackupContents) -> Bool {
-        let lacksReadings: Bool = manifest.ringBytes == 0 && earlier.manifest.ringBytes > 0
-        let lacksFiles: Bool =
+        let lacksReadings = manifest.ringBytes == 0 && earlier.manifest.ringBytes > 0
+        let lacksFiles =
             !dataFiles.isSuperset(of: earlier.dataFiles) || !Set(manifest.files).isSuperset(of: earlier.manifest.files)
         return lacksReadings || lacksFiles || manifest.lacksData(of: earlier.manifest)
     }

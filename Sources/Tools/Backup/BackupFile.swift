@@ -98,7 +98,7 @@ package final class BackupFile {
                 let lock = try InstanceLock(directory: directory)
                 Self.removeStage(stage)
                 // A board that keeps its readings also knows the later overrides.
-                let own: [UInt8]? = kept.isEmpty ? nil : DataDirectory(visiting: directory).restorableRules
+                let own = kept.isEmpty ? nil : DataDirectory(visiting: directory).restorableRules
                 do { try fill(stage, extent: extent, without: kept, rules: own ?? manifest.rules) } catch let error
                     as SystemError
                 {
@@ -136,7 +136,7 @@ package final class BackupFile {
     private func fill(_ stage: String, extent: Extent, without kept: Set<String>, rules: [UInt8]?) throws {
         try File.makeDirectory(stage)
         if let rules, case .all = extent {
-            let file: String = "\(stage)/\(DataFile.rules.pattern)"
+            let file = "\(stage)/\(DataFile.rules.pattern)"
             try File.makeDirectory(Paths.folder(of: file))
             try File.replace(file, with: rules)
         }

@@ -15,10 +15,10 @@ package struct KeptBackups {
 
     /// Renames the backup file, and returns its new path.
     package func add(_ manifest: BackupManifest) throws -> String {
-        let time: String = manifest.time.iso8601.prefix(19).filter { $0 != ":" }
-        let name: String = "\(path).\(manifest.damage.isEmpty ? "sound" : "earlier")-\(time)"
+        let time = manifest.time.iso8601.prefix(19).filter { $0 != ":" }
+        let name = "\(path).\(manifest.damage.isEmpty ? "sound" : "earlier")-\(time)"
         // A clock that was reset may give the same time again.
-        var kept: String = name
+        var kept = name
         while File.exists(kept) { kept += "+" }
         guard rename(path, kept) == 0 else { throw Failure(.unhealthy, SystemError("rename", path).description) }
         return kept
@@ -39,11 +39,11 @@ package struct KeptBackups {
         }
         guard backups.count > Self.limit else { return nil }
         backups.sort { $0.contents.manifest.time < $1.contents.manifest.time }
-        let candidates: [Int] = backups.indices.filter { backups[$0].path != added }
-        let replaceable: Int? = candidates.first { place in
+        let candidates = backups.indices.filter { backups[$0].path != added }
+        let replaceable = candidates.first { place in
             backups[(place + 1)...].contains { !$0.contents.lacksContents(of: backups[place].contents) }
         }
-        guard let place: Int = replaceable ?? candidates.last else { return nil }
+        guard let place = replaceable ?? candidates.last else { return nil }
         try File.remove(backups[place].path)
         return backups[place].path
     }

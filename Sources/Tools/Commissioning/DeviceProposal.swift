@@ -51,19 +51,19 @@ package struct DeviceProposal {
     ) {
         self.gateway = gateway
         devicePaths = senders.compactMapValues(\.devicePath)
-        let sources: [MQTTSource] = elements.compactMap(\.mqtt)
+        let sources = elements.compactMap(\.mqtt)
         let configured = sources.flatMap(\.topics).compactMap { try? TopicFilter($0) }
         let isRead = { (message: Message) in configured.contains { $0.match(message.topic) != nil } }
         self.configured = configured
         readTopics = messages.filter(isRead).map(\.topic)
         hasDiscovery = sources.contains(where: \.readsAnnouncedTopics)
-        let all: [Message] = messages.filter { Self.isPlain($0.topic) }
+        let all = messages.filter { Self.isPlain($0.topic) }
         self.messages = all.filter { !isRead($0) }
         guard !hasDiscovery else { return }
         let search = FormatSearch(all)
         for device in search.devices { addUnread(device) }
         productCount = devices.count
-        let bridges: [String] = FormatSearch.bridges(all)
+        let bridges = FormatSearch.bridges(all)
         addPlain(
             self.messages.compactMap { message -> PlainTopic? in
                 let levels = levels(of: message.topic)
@@ -78,7 +78,7 @@ package struct DeviceProposal {
     }
 
     private mutating func separateSenders(beside elements: [DeviceConfiguration], in messages: [Message]) {
-        let sources: [MQTTSource] = load(devices)?.devices.compactMap(\.mqtt) ?? []
+        let sources = load(devices)?.devices.compactMap(\.mqtt) ?? []
         let proposed = zip(exchange(&devices, with: []), sources).map { (device: $0, source: $1) }
         // A longer id may be invalid.
         for device in SenderSeparation(proposed, beside: elements, messages: messages).devices where isUsable(device) {

@@ -14,7 +14,7 @@ package struct DriverDropIn {
     private var lines: Set<String> = []
 
     package init(_ configuration: GatewayConfiguration) throws {
-        let connectors: [any Connector] =
+        let connectors =
             configuration.devices.map(\.source) + configuration.uploads.map(\.target)
             + configuration.monitoring.notifiers.map(\.target)
         for needs in connectors.map(\.sandbox) {

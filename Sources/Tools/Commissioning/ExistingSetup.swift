@@ -73,10 +73,10 @@ package struct ExistingSetup: Sendable {
 extension ConfigurationText {
     /// Returns the text with this `name` in `[gateway]`. It is invalid if the file has that table in another form.
     func text(namingGateway name: String) -> String {
-        guard let position: Int = positions(of: "gateway").first else {
+        guard let position = positions(of: "gateway").first else {
             return text + "\n[gateway]\nname = \(TOMLText.quoted(name))\n"
         }
-        var file: ConfigurationText = self
+        var file = self
         file.tables[position].set("name", to: TOMLText.quoted(name))
         return file.text
     }

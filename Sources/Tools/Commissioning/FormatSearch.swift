@@ -23,14 +23,14 @@ struct FormatSearch {
 
     /// - Parameter messages: The last message of each topic, sorted by topic.
     init(_ messages: [Message]) {
-        let bridges: [String] = Self.bridges(messages)
+        let bridges = Self.bridges(messages)
         for base in bridges {
-            let baseTopic: String? = base == DecoderSettings().baseTopic ? nil : base
+            let baseTopic = base == DecoderSettings().baseTopic ? nil : base
             add(
                 ProposedDevice(
                     id: "{device}", topics: [base + "/{device}/#"], decoder: .zigbee2mqtt, baseTopic: baseTopic))
         }
-        let others: [Message] = messages.filter { message in
+        let others = messages.filter { message in
             !bridges.contains { message.topic.hasPrefix($0 + "/") } && Self.isOfDevice(message)
         }
         for message in others { addTasmota(message) }
@@ -39,9 +39,9 @@ struct FormatSearch {
         }
         addShellies(others)
         for message in others { addESPHomeComponent(message) }
-        let shellyRoots: [String] = others.compactMap { message in
-            let levels: [Substring] = levels(of: message.topic)
-            let isOfShelly: Bool =
+        let shellyRoots = others.compactMap { message in
+            let levels = levels(of: message.topic)
+            let isOfShelly =
                 levels.suffix(2) == ["events", "rpc"] || TopicPurpose(levels, bridges: []) == .shellyStatus
             return isOfShelly ? levels.dropLast(2).joined(separator: "/") + "/status/+" : nil
         }
@@ -60,16 +60,16 @@ struct FormatSearch {
     /// Returns the base topics of Zigbee2MQTT. Each has retained topics below `BASE/bridge`.
     static func bridges(_ messages: [Message]) -> [String] {
         let names: Set<Substring> = ["state", "info", "devices"]
-        let usual: Substring = DecoderSettings().baseTopic[...]
-        let bases: [String] = messages.filter(isOfDevice).compactMap { message in
-            let levels: [Substring] = levels(of: message.topic)
+        let usual = DecoderSettings().baseTopic[...]
+        let bases = messages.filter(isOfDevice).compactMap { message in
+            let levels = levels(of: message.topic)
             if levels.count > 2, levels[levels.count - 2] == "bridge", names.contains(levels[levels.count - 1]) {
                 return levels.dropLast(2).joined(separator: "/")
             }
             return levels.dropLast().firstIndex(of: usual).map { levels[...$0].joined(separator: "/") }
         }
         // `zigbee2mqtt/barn/bridge/state` makes `zigbee2mqtt/barn` the base of its topics.
-        let distinct: [String] = Array(Set(bases).sorted().prefix(limit))
+        let distinct = Array(Set(bases).sorted().prefix(limit))
         return distinct.filter { base in
             !distinct.contains { $0.hasPrefix(base + "/") }
                 || messages.contains { $0.topic.hasPrefix(base + "/bridge/") }
@@ -82,14 +82,14 @@ struct FormatSearch {
     }
 
     private mutating func add(_ device: ProposedDevice) {
-        let isKnown: Bool = devices.contains { $0.decoder == device.decoder && $0.topics.contains(device.topics[0]) }
+        let isKnown = devices.contains { $0.decoder == device.decoder && $0.topics.contains(device.topics[0]) }
         if !isKnown, devices.count < Self.limit { devices.append(device) }
     }
 
     /// Tasmota sends its readings every five minutes, so its state and its last will count too.
     private mutating func addTasmota(_ message: Message) {
-        var levels: [Substring] = levels(of: message.topic)
-        let last: Int = levels.count - 1
+        var levels = levels(of: message.topic)
+        let last = levels.count - 1
         guard last >= 2, levels[..<last].contains("tele"), ["SENSOR", "STATE", "LWT"].contains(levels[last]) else {
             return
         }
@@ -101,9 +101,9 @@ struct FormatSearch {
     private mutating func addFormat(_ kind: DecoderKind, defaultTopic: String, among messages: [Message]) {
         guard let filter = try? TopicFilter(defaultTopic) else { return }
         // Shelly's generations have trees of their own, whereas ESPHome's components share one.
-        let tree: [String] = kind.defaultTopics().filter { levels(of: $0)[0] == levels(of: defaultTopic)[0] }
+        let tree = kind.defaultTopics().filter { levels(of: $0)[0] == levels(of: defaultTopic)[0] }
         for message in messages {
-            guard let prefix: String = Self.prefix(of: message.topic, before: filter), Self.reads(kind, message),
+            guard let prefix = Self.prefix(of: message.topic, before: filter), Self.reads(kind, message),
                 // Programs for Home Assistant have the same topics as ESPHome, but send documents there.
                 kind != .esphome || message.payload.first != UInt8(ascii: "{")
             else { continue }
@@ -112,37 +112,37 @@ struct FormatSearch {
     }
 
     private mutating func addShellies(_ messages: [Message]) {
-        let topics: Set<String> = Set(messages.map(\.topic))
+        let topics = Set(messages.map(\.topic))
         var statusRoots: Set<String> = []
         for message in messages where TopicPurpose(levels(of: message.topic), bridges: []) == .shellyStatus {
-            let root: ArraySlice<Substring> = levels(of: message.topic).dropLast(2)
-            let name: String = root.joined(separator: "/")
-            guard let id: Substring = root.last, !topics.contains(name + "/events/rpc"), Self.reads(.shelly, message)
+            let root = levels(of: message.topic).dropLast(2)
+            let name = root.joined(separator: "/")
+            guard let id = root.last, !topics.contains(name + "/events/rpc"), Self.reads(.shelly, message)
             else { continue }
             statusRoots.insert(name)
             add(ProposedDevice(id: String(id), topics: [name + "/status/+"], decoder: .shelly))
         }
         for message in messages where ["true", "false"].contains(String(decoding: message.payload, as: UTF8.self)) {
-            let levels: [Substring] = levels(of: message.topic)
+            let levels = levels(of: message.topic)
             guard levels.count > 1, levels.last == "online", !levels.contains("shellies"),
                 !statusRoots.contains(levels.dropLast().joined(separator: "/"))
             else { continue }
-            let prefix: String = levels.dropLast(2).map { $0 + "/" }.joined()
+            let prefix = levels.dropLast(2).map { $0 + "/" }.joined()
             add(ProposedDevice(id: "{device}", topics: [prefix + Self.shellyEvents], decoder: .shelly))
         }
     }
 
     /// Adds a component beyond the default ones, such as `light`, to the element of its prefix.
     private mutating func addESPHomeComponent(_ message: Message) {
-        let levels: [Substring] = levels(of: message.topic)
+        let levels = levels(of: message.topic)
         guard levels.count >= 4, levels.last == "state", Self.furtherComponents.contains(levels[levels.count - 3]),
             Self.reads(.esphome, message)
         else { return }
-        let prefix: String = levels.dropLast(4).map { $0 + "/" }.joined()
-        let defaults: [String] = DecoderKind.esphome.defaultTopics().map { prefix + $0 }
+        let prefix = levels.dropLast(4).map { $0 + "/" }.joined()
+        let defaults = DecoderKind.esphome.defaultTopics().map { prefix + $0 }
         add(ProposedDevice(id: "{device}", topics: defaults, decoder: .esphome))
-        let topic: String = "\(prefix){device}/\(levels[levels.count - 3])/+/state"
-        guard let index: Int = devices.firstIndex(where: { $0.topics.starts(with: defaults) }) else { return }
+        let topic = "\(prefix){device}/\(levels[levels.count - 3])/+/state"
+        guard let index = devices.firstIndex(where: { $0.topics.starts(with: defaults) }) else { return }
         if !devices[index].topics.contains(topic) { devices[index].topics.append(topic) }
     }
 
@@ -154,9 +154,9 @@ struct FormatSearch {
 
     /// Returns the first levels, with their final slash, after which the rest of the topic matches the filter.
     private static func prefix(of topic: String, before filter: TopicFilter) -> String? {
-        let levels: [Substring] = levels(of: topic)
+        let levels = levels(of: topic)
         // A topic may have thousands of levels.
-        let count: Int? = levels.indices.prefix(16).first { filter.match(levels[$0...].joined(separator: "/")) != nil }
+        let count = levels.indices.prefix(16).first { filter.match(levels[$0...].joined(separator: "/")) != nil }
         return count.map { levels[..<$0].map { $0 + "/" }.joined() }
     }
 }

@@ -18,7 +18,7 @@ struct SenderSeparation {
         init(_ device: ProposedDevice, source: MQTTSource?, messages: [Message]) {
             self.device = device
             guard let source, let routes = try? source.routes(id: device.id) else { return }
-            let decoders: [any Decoder] = routes.map { source.decoder.makeDecoder($0.decoding) }
+            let decoders = routes.map { source.decoder.makeDecoder($0.decoding) }
             var router = TopicRouter(routes: routes.map(\.route), roster: DeviceRegistry())
             for message in messages {
                 for target in router.route(message).targets {
@@ -45,19 +45,19 @@ struct SenderSeparation {
         _ proposed: [(device: ProposedDevice, source: MQTTSource)], beside configured: [DeviceConfiguration],
         messages: [Message]
     ) {
-        let new: [Reader] = proposed.map { Reader($0.device, source: $0.source, messages: messages) }
+        let new = proposed.map { Reader($0.device, source: $0.source, messages: messages) }
         let old: [Reader] = configured.compactMap { element in
-            guard let source: MQTTSource = element.mqtt, !source.topics.isEmpty else { return nil }
+            guard let source = element.mqtt, !source.topics.isEmpty else { return nil }
             let device = ProposedDevice(
                 id: element.id, topics: source.topics, decoder: source.decoder, metric: source.decoding.metric)
             return Reader(device, source: source, messages: messages)
         }
         for (index, reader) in new.enumerated() {
-            let rivals: [Int] = new.indices.filter { $0 != index && new[$0].collides(with: reader) }
-            let oldRivals: [String] = old.filter(reader.collides).map(\.device.id)
-            var device: ProposedDevice = reader.device
+            let rivals = new.indices.filter { $0 != index && new[$0].collides(with: reader) }
+            let oldRivals = old.filter(reader.collides).map(\.device.id)
+            var device = reader.device
             if !rivals.isEmpty || !oldRivals.isEmpty {
-                let taken: [String] = oldRivals + rivals.filter { $0 < index }.map { devices[$0].id }
+                let taken = oldRivals + rivals.filter { $0 < index }.map { devices[$0].id }
                 device.id = Self.id(of: device, avoiding: taken)
             }
             devices.append(device)
@@ -66,8 +66,8 @@ struct SenderSeparation {
 
     /// Returns the id after its prefix. A number follows if that is not enough.
     private static func id(of device: ProposedDevice, avoiding taken: [String]) -> String {
-        let prefix: String = shortened(device.prefix.joined(separator: "-"), to: Limits.deviceNameBytes / 4)
-        let id: String = prefix.isEmpty ? device.id : "\(prefix)-\(device.id)"
+        let prefix = shortened(device.prefix.joined(separator: "-"), to: Limits.deviceNameBytes / 4)
+        let id = prefix.isEmpty ? device.id : "\(prefix)-\(device.id)"
         return ([id] + (2...taken.count + 2).map { "\(id)-\($0)" }).first { !taken.contains($0) } ?? id
     }
 }
@@ -75,13 +75,13 @@ struct SenderSeparation {
 extension ProposedDevice {
     /// The position of the level that names the device, or else of the first wildcard.
     private var namingLevel: Int {
-        let levels: [Substring] = levels(of: topics[0])
+        let levels = levels(of: topics[0])
         return levels.lastIndex(of: id[...]) ?? levels.firstIndex { $0.contains("{") || $0 == "+" || $0 == "#" } ?? 0
     }
 
     /// The levels before the device's name, without those that all topics of its product have.
     fileprivate var prefix: [Substring] {
-        let usual: [Substring] = decoder.defaultTopics().flatMap { levels(of: $0) }
+        let usual = decoder.defaultTopics().flatMap { levels(of: $0) }
         return levels(of: topics[0]).prefix(namingLevel).filter { !$0.isEmpty && !usual.contains($0) }
     }
 
@@ -90,7 +90,7 @@ extension ProposedDevice {
         guard id == other.id, decoder == other.decoder, metric == other.metric, prefix != other.prefix else {
             return false
         }
-        let isProduct: Bool = !decoder.defaultTopics().isEmpty
+        let isProduct = !decoder.defaultTopics().isEmpty
         return isProduct
             || levels(of: topics[0]).dropFirst(namingLevel) == levels(of: other.topics[0]).dropFirst(other.namingLevel)
     }

@@ -23,7 +23,7 @@ package struct SetupFile {
     /// - Parameter advice: For a user who lacks the right.
     package func checkWritable(advice: String = "try it with sudo") throws {
         guard access(folder, W_OK) != 0 else { return }
-        let code: CInt = errno
+        let code = errno
         throw Failure(.usage, "\(folder): \(String(cString: strerror(code)))" + (code == EACCES ? "; " + advice : ""))
     }
 
@@ -88,7 +88,7 @@ package struct SetupFile {
         var old: String?
         if exists {
             let copy = path + ".old"
-            let numbered: [String] = (1...99).map { "\(copy).\($0)" }
+            let numbered = (1...99).map { "\(copy).\($0)" }
             if let free = numbered.first(where: { access($0, F_OK) != 0 }) { rename(copy, free) }
             unlink(copy)
             guard Glibc.link(path, copy) == 0 else { throw failed(copy) }

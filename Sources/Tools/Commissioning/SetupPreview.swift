@@ -28,7 +28,7 @@ package struct SetupPreview {
     ) throws(TopicFilterError) {
         var routes: [TopicRoute] = []
         var entries: [(decoder: any Decoder, source: EntryReader.Source)] = []
-        let descriptions: TopicDescriptions = Self.descriptions(by: configuration.sources(at: broker), in: messages)
+        let descriptions = Self.descriptions(by: configuration.sources(at: broker), in: messages)
         for device in configuration.devices {
             guard let source = device.mqtt, source.broker == broker else { continue }
             for (route, decoding) in try source.routes(id: device.id) {

@@ -47,7 +47,7 @@ enum TopicPurpose: String {
     }
 
     private static func isShellyComponent(_ level: Substring) -> Bool {
-        let parts: [Substring] = level.split(separator: ":")
+        let parts = level.split(separator: ":")
         return parts.count == 2 && Int(parts[1]) != nil
     }
 }

@@ -10,7 +10,7 @@ package enum WritablePaths {
     ///
     /// - Parameter folder: The folder of the administrator's units and drop-ins.
     package static func findings(in folder: String = "/etc/systemd/system") -> [Finding] {
-        let dropIns: String = folder + "/covey.service.d"
+        let dropIns = folder + "/covey.service.d"
         let files: [String] =
             [folder + "/covey.service"]
             + File.names(in: dropIns).filter { $0.hasSuffix(".conf") }.map { "\(dropIns)/\($0)" }
@@ -32,7 +32,7 @@ package enum WritablePaths {
     /// Returns the paths of each line that has the key.
     private static func assignments(in text: String) -> [[Substring]] {
         text.replacing("\\\n", with: " ").split(whereSeparator: \.isNewline).compactMap { line in
-            let sides: [Substring] = line.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
+            let sides = line.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
             guard sides.count == 2, sides[0].filter({ !$0.isWhitespace }) == key else { return nil }
             return sides[1].split { $0.isWhitespace || $0 == "\"" }
         }

@@ -27,7 +27,7 @@ extension Check {
 
     static func uploads(of configuration: GatewayConfiguration, _ account: Account) -> [Check] {
         configuration.uploads.map { upload in
-            let probe: SinkProbe = configuration.probe(of: upload, account: account, clientID: probeClientID())
+            let probe = configuration.probe(of: upload, account: account, clientID: probeClientID())
             return Check(probe.check) { await upload.target.probe(probe) }
         }
     }

@@ -45,7 +45,7 @@ package func examine(configuration path: String) async -> [Finding] {
         checks += Check.devices(of: configuration, gateway)
         checks += configuration.brokers.map { BrokerCheck(broker: $0, configuration: configuration).check }
         checks += Check.uploads(of: configuration, account)
-        let limits: [Finding] = StatedLimits(configuration: configuration, brokers: gateway.brokers).findings
+        let limits = StatedLimits(configuration: configuration, brokers: gateway.brokers).findings
         checks.append(Check("limits") { limits })
         checks += Check.notifiers(of: configuration) + [.certificates(of: configuration)]
         checks += PauseCheck.checks(of: configuration, gateway)
@@ -59,7 +59,7 @@ package func examine(configuration path: String) async -> [Finding] {
 
 /// Returns a finding for each file of the configuration at `path` that the gateway's user cannot read.
 package func unreadableFiles(of configuration: GatewayConfiguration, at path: String) -> [Finding] {
-    let account: Account = Account.ofGateway(socket: configuration.api.socket, configuration: path)
+    let account = Account.ofGateway(socket: configuration.api.socket, configuration: path)
     // The loader has read them with this process's rights.
     guard account.user != geteuid() else { return [] }
     return MachineChecks(configuration: configuration, account: account).unreadableFiles

@@ -16,18 +16,18 @@ package struct LocalEntries {
     package var findings: [Finding] { gateways.flatMap(findings) }
 
     private func findings(of gateway: GatewayDocument) -> [Finding] {
-        let name: String = gateway.name
-        guard let entries: [LocalEntryDocument] = gateway.localEntries else {
+        let name = gateway.name
+        guard let entries = gateway.localEntries else {
             // A gateway that is away has a finding of its own.
             guard gateway.state == .alive else { return [] }
-            let cause: String =
+            let cause =
                 gateway.hasAnswered ? "it has no site file" : "it does not answer"
             return [Finding(Self.check, .warning, "it is not known what only \(name) does, as \(cause)")]
         }
         // A broker does nothing by itself.
-        let own: [LocalEntryDocument] = entries.filter { $0.section != "broker" && !isOnAnother($0, than: name) }
-        let wired: [LocalEntryDocument] = own.filter { $0.staysBecause != nil }
-        let movable: [LocalEntryDocument] = own.filter { $0.staysBecause == nil }
+        let own = entries.filter { $0.section != "broker" && !isOnAnother($0, than: name) }
+        let wired = own.filter { $0.staysBecause != nil }
+        let movable = own.filter { $0.staysBecause == nil }
         var findings: [Finding] = []
         if !movable.isEmpty {
             findings.append(
@@ -45,7 +45,7 @@ package struct LocalEntries {
     /// Returns `true` if another gateway would do the entry's work. Two boards' own devices or files of one name are
     /// different things, whereas rules and notifiers of one name are one duty.
     private func isOnAnother(_ entry: LocalEntryDocument, than name: String) -> Bool {
-        let isOfBoard: Bool = entry.staysBecause != nil && ["device", "upload", "control"].contains(entry.section)
+        let isOfBoard = entry.staysBecause != nil && ["device", "upload", "control"].contains(entry.section)
         return !isOfBoard
             && gateways.contains { other in
                 other.name != name
@@ -55,9 +55,9 @@ package struct LocalEntries {
 
     private static func list(_ entries: [LocalEntryDocument]) -> String {
         // Alarms and notifiers matter most, and a board may have hundreds of devices.
-        let sorted: [LocalEntryDocument] =
+        let sorted =
             entries.filter { $0.section != "device" } + entries.filter { $0.section == "device" }
-        let names: [String] = sorted.prefix(listLimit).map { printable("\($0.section) \($0.name)") }
+        let names = sorted.prefix(listLimit).map { printable("\($0.section) \($0.name)") }
         return names.joined(separator: ", ") + (sorted.count > listLimit ? " and \(sorted.count - listLimit) more" : "")
     }
 }

@@ -77,7 +77,7 @@ struct MachineChecks: Sendable {
 
     /// Files and GPIO chips that the gateway's user cannot use.
     private var permissions: [Finding] {
-        var findings: [Finding] = unreadableFiles
+        var findings = unreadableFiles
         for path in configuration.chipPaths {
             guard let ownership = Account.Ownership(of: path), !account.has([.read, .write], on: ownership) else {
                 continue

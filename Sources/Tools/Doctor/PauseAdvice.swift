@@ -51,7 +51,7 @@ package struct PauseAdvice: Sendable {
 
     /// Rounds up to five minutes, which outlast a reconnection, or to whole hours.
     private static func line(_ key: String, _ length: Duration) -> String {
-        let minutes: Int = max(1, Int((length.inSeconds / 300).rounded(.up))) * 5
+        let minutes = max(1, Int((length.inSeconds / 300).rounded(.up))) * 5
         return minutes <= 120 ? "\(key) = \"\(minutes) min\"" : "\(key) = \"\((minutes + 59) / 60) h\""
     }
 }
@@ -68,8 +68,8 @@ extension PauseAdvice {
     ///   - repeatsValues: `true` if the sensor has sent one value twice in a row, which shows that it has a timer.
     static func usualPause(among pauses: [Duration], repeatsValues: Bool) -> Duration? {
         guard pauses.count >= fewestPauses else { return nil }
-        let sorted: [Duration] = pauses.sorted()
-        let usual: Duration = sorted[sorted.count - 2]
+        let sorted = pauses.sorted()
+        let usual = sorted[sorted.count - 2]
         return repeatsValues || usual <= sorted[sorted.count / 2] * 2 ? usual : nil
     }
 }

@@ -55,9 +55,9 @@ struct PauseCheck {
             stored = try client.json("/v1/catalogue").elements.compactMap(Self.storedSeries)
             try checkRelays(&findings)
             for alarm in configuration.monitoring.alarms {
-                guard let silence: Duration = alarm.silence else { continue }
-                let advice: PauseAdvice = try advice(for: "alarm \(alarm.name)", where: alarm.matches)
-                if let finding: Finding = advice.finding(silence: silence) { findings.append(finding) }
+                guard let silence = alarm.silence else { continue }
+                let advice = try advice(for: "alarm \(alarm.name)", where: alarm.matches)
+                if let finding = advice.finding(silence: silence) { findings.append(finding) }
             }
         } catch {
             findings.append(Finding("rules", .warning, "not all rules were compared with the pauses of their sensors"))
@@ -68,12 +68,12 @@ struct PauseCheck {
     private mutating func checkRelays(_ findings: inout [Finding]) throws {
         var needs: [(rule: String, series: [String], declaredAge: Duration?, effect: String)] = []
         for control in configuration.monitoring.controls {
-            guard let series: String = control.series else { continue }
-            let effect: String = "given \(control.devices.joined(separator: " and ")) the safe state"
+            guard let series = control.series else { continue }
+            let effect = "given \(control.devices.joined(separator: " and ")) the safe state"
             needs.append(("control \(control.name)", [series], control.declaredAge, effect))
         }
         for relay in configuration.relays {
-            let series: [String] = relay.protections.requirements.map(\.series)
+            let series = relay.protections.requirements.map(\.series)
             needs.append(("relay \(relay.device)", series, relay.protections.declaredAge, "stopped it"))
         }
         for derived in configuration.monitoring.derived {
@@ -90,10 +90,10 @@ struct PauseCheck {
     }
 
     private static func storedSeries(_ entry: JSONValue) -> StoredSeries? {
-        guard let device: DeviceID = entry["device"]?.string.flatMap({ DeviceID(validating: $0) }), device != .derived,
-            let metric: String = entry["metric"]?.string
+        guard let device = entry["device"]?.string.flatMap({ DeviceID(validating: $0) }), device != .derived,
+            let metric = entry["metric"]?.string
         else { return nil }
-        let isHeld: Bool = ["held", "state"].contains(entry["kind"]?.string)
+        let isHeld = ["held", "state"].contains(entry["kind"]?.string)
         return StoredSeries(
             series: Series(device: device, metric: metric), isHeld: isHeld,
             reportInterval: entry["report_interval_s"]?.integer.map { .seconds($0) })
@@ -102,7 +102,7 @@ struct PauseCheck {
     private mutating func advice(for rule: String, where isWatched: (Series) -> Bool) throws -> PauseAdvice {
         var sensors: [PauseAdvice.Sensor] = []
         for entry in stored where isWatched(entry.series) {
-            let sensor: PauseAdvice.Sensor? = try known[entry.series] ?? sensor(of: entry)
+            let sensor = try known[entry.series] ?? sensor(of: entry)
             known[entry.series] = sensor
             if let sensor { sensors.append(sensor) }
         }
@@ -111,13 +111,13 @@ struct PauseCheck {
 
     /// Returns `nil` if the stored readings show no usual pause.
     private func sensor(of entry: StoredSeries) throws -> PauseAdvice.Sensor? {
-        let name: String = entry.series.description
-        let elements: [DeviceConfiguration] = configuration.elements(of: entry.series.device.rawValue)
+        let name = entry.series.description
+        let elements = configuration.elements(of: entry.series.device.rawValue)
         // A line is read all the time, and a relay's state is Covey's own. Another board's devices are unknown here.
-        let isUnknown: Bool = elements.isEmpty && entry.isHeld
+        let isUnknown = elements.isEmpty && entry.isHeld
         guard !isUnknown, entry.series.metric != "switched", elements.allSatisfy({ $0.gpio == nil }) else { return nil }
         // The stored readings say nothing about the sensor if a `deadband` or `min_interval` drops some.
-        let hidesPauses: Bool =
+        let hidesPauses =
             entry.isHeld
             ? elements.flatMap(\.rules).contains { $0.deadband != nil || $0.minimumInterval != nil }
             : elements.contains { $0.rules.dropsReadings(ofStored: entry.series.metric) }
@@ -129,12 +129,12 @@ struct PauseCheck {
 
     /// - Parameter isOneSeries: `false` for the messages of a whole device. Their longest pauses count in any case.
     private func usualPause(of glob: String, isOneSeries: Bool) throws -> Duration? {
-        let since: Int64 = (Int64(time(nil)) - Self.span.components.seconds) * 1000
-        let points: [Point] = try points(of: [glob], [("since", "\(since)"), ("limit", "\(Self.readingLimit)")])
-        let pairs: [(Point, Point)] = zip(points, points.dropFirst()).filter { $1.time > $0.time }
-        var gaps: [Range<Int64>] = pairs.map { $0.time..<$1.time }.sorted { $0.count > $1.count }
-        let median: Int = gaps.isEmpty ? 0 : gaps[gaps.count / 2].count
-        let downtimes: [Range<Int64>] = try gaps.prefix(Self.checkedPauses).filter {
+        let since = (Int64(time(nil)) - Self.span.components.seconds) * 1000
+        let points = try points(of: [glob], [("since", "\(since)"), ("limit", "\(Self.readingLimit)")])
+        let pairs = zip(points, points.dropFirst()).filter { $1.time > $0.time }
+        var gaps = pairs.map { $0.time..<$1.time }.sorted { $0.count > $1.count }
+        let median = gaps.isEmpty ? 0 : gaps[gaps.count / 2].count
+        let downtimes = try gaps.prefix(Self.checkedPauses).filter {
             try $0.count > median * 2 && !hasReadings(within: $0)
         }
         gaps.removeAll(where: downtimes.contains)
@@ -159,7 +159,7 @@ struct PauseCheck {
         var points: [Point] = []
         try client.lines(target("/v1/query", globs: globs, parameters)) {
         } line: { line in
-            guard let json = JSONValue(Array(line)), let time: Int64 = json["t"]?.integer,
+            guard let json = JSONValue(Array(line)), let time = json["t"]?.integer,
                 json["quality"]?.string != "clock-unsynced"
             else { return }
             points.append((time, json["value"]))

@@ -19,7 +19,7 @@ struct ConfigurationOutline {
 
         /// - Parameter title: The group's title, which may be a link.
         func sentence(title: String) -> String {
-            let list: String = names.map { "`\($0)`" }.joined(separator: ", ")
+            let list = names.map { "`\($0)`" }.joined(separator: ", ")
             return "Accepted \(title)\(use.condition.map { " (only \($0))" } ?? ""): \(list)."
         }
     }
@@ -41,7 +41,7 @@ struct ConfigurationOutline {
 
     init(_ sections: [SectionDeclaration]) {
         for section in sections {
-            let summary: String =
+            let summary =
                 section.summary + (section.limit.map { " A file can have up to \($0) of these entries." } ?? "")
             add(
                 Part(
@@ -56,7 +56,7 @@ struct ConfigurationOutline {
                     keys: variant.keys, marksLocal: variant.isAllowedInSite)
             }
         }
-        let summary: String =
+        let summary =
             "Several sections and connectors share the following keys. Each of them lists above which ones it accepts."
         parts += [Part(title: "Shared keys", isSubsection: false, summary: summary)] + groups
     }
@@ -82,7 +82,7 @@ struct ConfigurationOutline {
     /// Adds a key to its group. Returns `false` if the group describes it differently, for example with another
     /// default, so that the connector needs its own row.
     private mutating func share(_ key: KeyDeclaration, _ use: KeyGroup.Use) -> Bool {
-        let row: Row = Self.row(key, condition: key.condition == use.condition ? nil : key.condition, marksLocal: true)
+        let row = Self.row(key, condition: key.condition == use.condition ? nil : key.condition, marksLocal: true)
         guard let index = groups.firstIndex(where: { $0.title == use.group.title }) else {
             groups.append(Part(title: use.group.title, isSubsection: true, summary: use.group.summary, rows: [row]))
             return true

@@ -16,7 +16,7 @@ package func configurationPage(_ sections: [SectionDeclaration]) -> String {
     ]
     blocks += (ManualText.introduction + paragraphs).map(wrapped)
     for part in outline.parts {
-        let example: String = part.example.map { "\n```toml\n\($0)\n```" } ?? ""
+        let example = part.example.map { "\n```toml\n\($0)\n```" } ?? ""
         blocks.append("\(part.isSubsection ? "###" : "##") \(part.title)\n\(wrapped(part.summary))\(example)")
         if !part.rows.isEmpty { blocks.append(table(part.rows)) }
         blocks += part.references.map { wrapped($0.sentence(title: link(to: $0.use.group.title))) }
@@ -28,7 +28,7 @@ package func configurationPage(_ sections: [SectionDeclaration]) -> String {
 }
 
 private func table(_ rows: [ConfigurationOutline.Row]) -> String {
-    let lines: [String] = rows.map { "| `\($0.name)` | \($0.values) | \($0.presence) | \($0.help) |" }
+    let lines = rows.map { "| `\($0.name)` | \($0.values) | \($0.presence) | \($0.help) |" }
     return (["| key | values | default | meaning |", "|---|---|---|---|"] + lines).joined(separator: "\n")
 }
 
@@ -39,10 +39,10 @@ private func link(to heading: String) -> String {
 /// Breaks a paragraph into lines of at most 150 columns, but never inside a code span or a link.
 private func wrapped(_ paragraph: String) -> String {
     var lines: [String] = []
-    var pending: String = ""
+    var pending = ""
     for word in paragraph.split(separator: " ") {
         pending += " \(word)"
-        let isInCode: Bool = !pending.count(where: { $0 == "`" }).isMultiple(of: 2)
+        let isInCode = !pending.count(where: { $0 == "`" }).isMultiple(of: 2)
         if isInCode || pending.contains("[") && !pending.contains("]") { continue }
         if let last = lines.last, last.count + pending.count <= 150 {
             lines[lines.count - 1] += pending

@@ -17,7 +17,7 @@ package func manualPage(_ sections: [SectionDeclaration], version: String, date:
 
 private func entries(_ rows: [ConfigurationOutline.Row], prefix: String = "") -> [String] {
     rows.flatMap { row -> [String] in
-        let presence: String = row.presence == ManualText.required ? "Required." : "Default: \(row.presence)."
+        let presence = row.presence == ManualText.required ? "Required." : "Default: \(row.presence)."
         return [".TP", ".B \(prefix)\(row.name)", roff("\(row.help) Values: \(row.values). \(presence)")]
             + entries(row.members, prefix: row.name + ".NAME.")
     }

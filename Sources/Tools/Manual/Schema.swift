@@ -79,7 +79,7 @@ extension JSONWriter {
         text("type", "object")
         key("additionalProperties")
         flag(!isClosed)
-        let required: [[String]] = keys.filter {
+        let required = keys.filter {
             if case .required = $0.presence { $0.condition == nil } else { false }
         }
         .map { aliases.spellings(ofKey: $0.name) }
@@ -112,7 +112,7 @@ extension JSONWriter {
     }
 
     private mutating func property(_ declared: KeyDeclaration, spelled name: String, _ aliases: [Alias]) {
-        let help: String = ManualText.help(declared.help, condition: declared.condition)
+        let help = ManualText.help(declared.help, condition: declared.condition)
         text(
             "description",
             name == declared.name

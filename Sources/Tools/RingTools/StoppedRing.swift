@@ -86,7 +86,7 @@ package struct StoppedRing {
     package func read(
         _ request: QueryRequest, asCSV: Bool, begin: () throws -> Void, _ line: (ArraySlice<UInt8>) throws -> Void
     ) throws {
-        var rows: Rows? = asCSV ? Rows() : nil
+        var rows = asCSV ? Rows() : nil
         warnIfInUse()
         // Findings of the recovery when the ring was opened.
         seen.sentences.forEach(printMessage)
@@ -131,7 +131,7 @@ package struct StoppedRing {
         let item = NativeBatch.Item(
             offset: reading.stored.offset, series: stored.series, time: reading.time, value: stored.value,
             quality: isUnsynced ? .clockUnsynced : stored.quality, deviceTime: stored.deviceTime)
-        if let row: [UInt8] = rows?.row(of: item, in: reading.stored.log, owner: owner) { return row[...] }
+        if let row = rows?.row(of: item, in: reading.stored.log, owner: owner) { return row[...] }
         let owner = owner(of: reading.stored.log)
         var json = JSONWriter(reserving: 256)
         json.object { json in
@@ -174,8 +174,8 @@ private struct Rows {
                 item.quality.jsonName, gateway, node, log.description,
             ])
         }
-        let names: QueryCSV.Names = csv.names(of: item.series)
-        guard item.value.asNumber != nil, names.fitOneLine, let source: QueryCSV.Fields = sources[log]?[item.quality],
+        let names = csv.names(of: item.series)
+        guard item.value.asNumber != nil, names.fitOneLine, let source = sources[log]?[item.quality],
             source.fitOneLine
         else { return nil }
         var row = JSONWriter(reserving: 192)

@@ -44,7 +44,7 @@ extension HTTPRequest {
             secrets.append(String(decoding: login.drop { $0 != UInt8(ascii: ":") }.dropFirst(), as: UTF8.self))
         }
         let halves = url.split(separator: "?", maxSplits: 1)
-        let levels: [Substring] = halves.first?.split(separator: "/") ?? []
+        let levels = halves.first?.split(separator: "/") ?? []
         for level in levels.dropFirst(2) where level.count >= Self.longLevel && level.contains(where: \.isNumber) {
             secrets.append(String(level))
         }

@@ -164,7 +164,7 @@ package final class HTTPSink: Sink {
                 : answer.outcome(
                     for: nil, confirmation: configuration.confirmation,
                     acceptsPage: call.url.lowercased().hasPrefix("https:"), now: wallNow())
-            let challenges: [String] = answer.headers.fields.filter {
+            let challenges = answer.headers.fields.filter {
                 answer.status == 401 && $0.name.lowercased() == "www-authenticate"
             }.map { $0.value.lowercased() }
             let isDoubtful =

@@ -44,12 +44,12 @@ package struct QueryCSV: Sendable {
 
     /// Returns the time of a row.
     package static func time(of row: ArraySlice<UInt8>) -> UnixTime? {
-        let fields: [ArraySlice<UInt8>] = row.split(separator: UInt8(ascii: ","), maxSplits: 2)
+        let fields = row.split(separator: UInt8(ascii: ","), maxSplits: 2)
         return fields.dropFirst().first.flatMap { Int64(String(decoding: $0, as: UTF8.self)) }.map(UnixTime.init)
     }
 
     package mutating func names(of series: Series) -> Names {
-        if let names: Names = known[series] { return names }
+        if let names = known[series] { return names }
         if known.count >= 2 * Limits.series { known = [:] }
         let names = Names(name: Fields([series.device.rawValue, series.metric]), unit: Fields([series.unit ?? ""]))
         known[series] = names
@@ -87,9 +87,9 @@ package struct QueryCSV: Sendable {
 
     /// Within a second, only the three digits before the final `Z` change.
     private mutating func write(_ moment: UnixTime, to row: inout JSONWriter) {
-        let present: Int64 = moment.rawValue.flooredDivision(by: 1000)
+        let present = moment.rawValue.flooredDivision(by: 1000)
         if present != second { (second, time) = (present, Array(moment.iso8601.utf8)) }
-        var rest: Int64 = moment.rawValue &- present &* 1000
+        var rest = moment.rawValue &- present &* 1000
         for place in 2...4 {
             time[time.count - place] = UInt8(ascii: "0") + UInt8(rest % 10)
             rest /= 10

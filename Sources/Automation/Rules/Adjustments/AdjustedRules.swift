@@ -21,11 +21,11 @@ package struct AdjustedRules: Sendable {
         self.alarms = alarms
         self.controls = controls
         for (key, stored) in adjustments.sorted(by: { $0.key < $1.key }) {
-            let control: Int? = controls.firstIndex { $0.key == key }
-            let alarm: Int? = alarms.firstIndex { $0.key == key }
+            let control = controls.firstIndex { $0.key == key }
+            let alarm = alarms.firstIndex { $0.key == key }
             let rule: (any AdjustableRule)? = if let control { controls[control] } else { alarm.map { alarms[$0] } }
-            let rest: Adjustment? = if let rule { stored.withoutEdited(in: rule) } else { stored }
-            guard let adjustment: Adjustment = rest else { continue }
+            let rest = if let rule { stored.withoutEdited(in: rule) } else { stored }
+            guard let adjustment = rest else { continue }
             var fault: String?
             do {
                 if let control {

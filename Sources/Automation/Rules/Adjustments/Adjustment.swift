@@ -100,7 +100,7 @@ package struct Adjustment: Hashable, Sendable {
     /// Returns it without the values that the file has changed since it has replaced them; `nil` if none is left.
     package func withoutEdited(in rule: some AdjustableRule) -> Adjustment? {
         guard endsWithEdit, newAlarm == nil else { return self }
-        var rest: Adjustment = self
+        var rest = self
         rest.values.limits = values.limits.filter { rule.numbers[$0.key] == original.limits[$0.key] }
         if rule.schedule?.texts ?? [] != original.schedule { rest.values.schedule = [] }
         rest.original = Self.counterparts(of: rest.values, in: rule)
@@ -109,7 +109,7 @@ package struct Adjustment: Hashable, Sendable {
 
     /// Returns it as if it had been made with the present file, so that only a later edit ends it.
     package func adopting(_ rule: some AdjustableRule) -> Adjustment {
-        var adopted: Adjustment = self
+        var adopted = self
         adopted.original = Self.counterparts(of: values, in: rule)
         adopted.endsWithEdit = true
         return adopted
@@ -174,7 +174,7 @@ package struct Adjustment: Hashable, Sendable {
         }
         var rule = AlarmRule(name: name, series: newAlarm.series)
         rule.numbers = values.limits
-        if let state: String = newAlarm.state {
+        if let state = newAlarm.state {
             guard values.limits.isEmpty, StateNames.isValid(name: state) else {
                 throw Failure(text: "an alarm has either limits or the name of a state")
             }
@@ -199,7 +199,7 @@ package struct Adjustment: Hashable, Sendable {
     package func text(beside rule: (any AdjustableRule)?) -> String {
         let origin = (author.map { "by \($0) " } ?? "") + "on \(time.iso8601.prefix(10))"
         if let newAlarm {
-            let condition: String = newAlarm.state.map { "is = \"\($0)\"" } ?? values.text
+            let condition = newAlarm.state.map { "is = \"\($0)\"" } ?? values.text
             return "\(newAlarm.series) with \(condition) for \(newAlarm.notifier); made \(origin)"
         }
         guard let present = rule.map({ Self.counterparts(of: values, in: $0) }), !present.isEmpty else {
@@ -243,7 +243,7 @@ extension Adjustment {
             json.key("alarm")
             json.object { json in
                 json.member("series", newAlarm.series)
-                if let state: String = newAlarm.state { json.member("is", state) }
+                if let state = newAlarm.state { json.member("is", state) }
                 json.member("notify", newAlarm.notifier)
                 json.member("hold_s", newAlarm.hold.components.seconds)
                 json.member("severity", newAlarm.severity.rawValue)

@@ -20,9 +20,9 @@ struct Alarm: Sendable {
 
     /// Returns the state that the fact set has for the alarm.
     func announcedState(under rule: AlarmRule, _ step: Step) -> AlarmState {
-        guard let active: ActiveAlarm = step.index.alarm(key) else { return .normal }
+        guard let active = step.index.alarm(key) else { return .normal }
         // Without a site, earlier versions saved neither the series nor the cause. Only their silences have no value.
-        let isOldSilence: Bool = active.source == nil && active.message.value == nil && rule.silence != nil
+        let isOldSilence = active.source == nil && active.message.value == nil && rule.silence != nil
         return active.isSilence || isOldSilence ? .silent : .beyondLimit
     }
 
@@ -32,8 +32,8 @@ struct Alarm: Sendable {
         _ rule: AlarmRule, _ conditions: inout AlarmConditions, announced: AlarmState, at time: Duration,
         _ values: CurrentValues, _ step: Step
     ) -> AlarmState {
-        let heardUntil: Duration = step.heardUntil(evidence.source)
-        let verdict: AlarmState = evidence.verdict(rule, values, announced: announced, at: time, heardUntil: heardUntil)
+        let heardUntil = step.heardUntil(evidence.source)
+        let verdict = evidence.verdict(rule, values, announced: announced, at: time, heardUntil: heardUntil)
         guard rule.hasConditions, verdict != .normal else { return verdict }
         if conditions.isDisarmed { return .normal }
         if verdict == .beyondLimit, conditions.isOutdated(readingOf: evidence.lastSignOfLife, by: rule, at: time) {
@@ -48,7 +48,7 @@ struct Alarm: Sendable {
     mutating func takeMissedBeginning(_ rule: AlarmRule, _ conditions: inout AlarmConditions, _ step: Step)
         -> AlarmChange?
     {
-        guard let missed: AlarmEvidence.Missed = evidence.takeMissed(now: step.now), step.index.alarm(key) == nil,
+        guard let missed = evidence.takeMissed(now: step.now), step.index.alarm(key) == nil,
             conditions.admits(missed, by: rule)
         else { return nil }
         return AlarmChange(
@@ -64,7 +64,7 @@ struct Alarm: Sendable {
         to state: AlarmState, _ rule: AlarmRule, _ conditions: AlarmConditions, lacksInput: Bool,
         _ values: CurrentValues, _ step: Step
     ) -> AlarmChange {
-        let value: AlarmEvidence.Compared? = state == .silent ? nil : evidence.compared(by: rule, values)
+        let value = state == .silent ? nil : evidence.compared(by: rule, values)
         var detail: String
         if state == .silent {
             detail = "is silent for \(rule.silence?.text ?? "")"
@@ -104,10 +104,10 @@ struct Alarm: Sendable {
         to timers: inout SavedTimers, _ rule: AlarmRule, _ conditions: AlarmConditions, isFinal: Bool,
         _ values: CurrentValues, _ isolation: Isolation, at timestamp: Timestamp
     ) {
-        let now: Duration = timestamp.sinceBoot
+        let now = timestamp.sinceBoot
 
         func timer(_ time: Duration, of length: Duration, from least: Duration) -> SavedTimer? {
-            let elapsed: Duration = min(conditions.armedTime(since: now - time, at: now), length)
+            let elapsed = min(conditions.armedTime(since: now - time, at: now), length)
             guard elapsed > least else { return nil }
             timers.shortestLength = timers.shortestLength.orEarlier(length)
             return SavedTimer(duty: key.duty, subject: key.subject, elapsed: elapsed, savedAt: timestamp.wall)
@@ -117,14 +117,14 @@ struct Alarm: Sendable {
             timers.outdatedValues.append(
                 SavedTimer(duty: key.duty, subject: key.subject, elapsed: .zero, savedAt: timestamp.wall))
         }
-        let shortestHold: Duration = isFinal ? .zero : rule.hold / SavedTimers.savesPerLength
-        let running: SavedTimer? = evidence.violationTime(at: now).flatMap {
+        let shortestHold = isFinal ? .zero : rule.hold / SavedTimers.savesPerLength
+        let running = evidence.violationTime(at: now).flatMap {
             timer($0, of: rule.hold, from: shortestHold)
         }
-        if let hold: SavedTimer = running ?? evidence.savedHold { timers.holds.append(hold) }
-        guard let length: Duration = rule.silence else { return }
-        let shortestSilence: Duration = max(isFinal ? .zero : length / 2, SavedTimers.shortestSilence)
-        let quietTime: Duration = evidence.quietTime(heardUntil: isolation.heardUntil)
+        if let hold = running ?? evidence.savedHold { timers.holds.append(hold) }
+        guard let length = rule.silence else { return }
+        let shortestSilence = max(isFinal ? .zero : length / 2, SavedTimers.shortestSilence)
+        let quietTime = evidence.quietTime(heardUntil: isolation.heardUntil)
         if let silence = timer(quietTime, of: length, from: shortestSilence) { timers.silences.append(silence) }
     }
 }

@@ -31,7 +31,7 @@ struct AlarmAnnouncer: Sendable {
         let wasNotified = !isNew && !step.index.has(.withheld, key)
         let wasEscalated = step.index.has(.escalated, key)
         let isServed = !isNew && step.index.isConfirmed(key)
-        let needsCommand: Bool = isNew || step.index.alarm(key)?.isCommandWaiting == true
+        let needsCommand = isNew || step.index.alarm(key)?.isCommandWaiting == true
         step.facts.end(key)
         let alarm = enter(change, key, of: source, as: state, isServed: isServed, &step)
         if wasEscalated { step.add(.mark(AlarmMark(key: key, kind: .escalated))) }
@@ -55,7 +55,7 @@ struct AlarmAnnouncer: Sendable {
     /// Sends the command of an alarm from a stored value, which a live reading has now confirmed.
     func sendWaitingCommand(of key: AlarmKey, by rule: AlarmRule, _ step: inout Step) {
         guard let (entry, waiting) = step.index.alarms.first(where: { $0.content.key == key }) else { return }
-        var alarm: ActiveAlarm = waiting
+        var alarm = waiting
         alarm.isCommandWaiting = false
         alarm.demand = Demand(rule.command, of: rule, preferring: alarm.source?.board ?? step.defaultBoard, step)
         alarm.demand?.maintains = rule.maintains
@@ -73,13 +73,13 @@ struct AlarmAnnouncer: Sendable {
     mutating func move(_ old: AlarmKey, to key: AlarmKey, of source: SiteSeries?, _ step: inout Step) {
         // A peer may have moved its own alarm of that series first.
         guard step.index.alarm(key) == nil else { return step.facts.end(old) }
-        let isServed: Bool = step.index.isConfirmed(old)
+        let isServed = step.index.isConfirmed(old)
         for entry in step.facts.set.entries {
             switch entry.content {
             case .alarm(var alarm) where alarm.key == old:
                 alarm.key = key
                 alarm.source = source
-                let id: FactSet.EntryID = step.replace(entry, with: .alarm(alarm))
+                let id = step.replace(entry, with: .alarm(alarm))
                 if isServed { step.add(.confirmed(id)) }
                 if !isStored(alarm.metric) { store(alarm.metric, isActive: true, &step) }
             case .mark(let mark) where mark.key == old:
@@ -114,14 +114,14 @@ struct AlarmAnnouncer: Sendable {
         if [nil, step.name].contains(key.owner) { store(change.metric, isActive: false, &step) }
         step.facts.end(key)
         step.directives.append(.alarm(change))
-        let board: String? = key.owner ?? alarm?.source?.board ?? alarm?.demand?.board ?? step.defaultBoard
+        let board = key.owner ?? alarm?.source?.board ?? alarm?.demand?.board ?? step.defaultBoard
         if let demand = Demand(change.command, of: change.rule, preferring: board, step) {
             Demands.release(demand, &step)
         } else if !change.command.isEmpty {
             step.directives.append(.command(change.command))
         }
-        if let claim: Demand = alarm?.demand { Self.releaseFormerRelay(of: claim, at: change, &step) }
-        let message: NotificationMessage = change.message(now: step.now, wall: step.wall)
+        if let claim = alarm?.demand { Self.releaseFormerRelay(of: claim, at: change, &step) }
+        let message = change.message(now: step.now, wall: step.wall)
         step.record(message)
         if wasNotified { Outbox.notify(notifiers, message, about: key, notes: notes, &step) }
     }
@@ -129,9 +129,9 @@ struct AlarmAnnouncer: Sendable {
     /// Gives its safe state to a relay that the alarm has switched on, if an edit has taken that relay from the rule.
     /// Nothing else would switch it back.
     private static func releaseFormerRelay(of claim: Demand, at end: AlarmChange, _ step: inout Step) {
-        let isStillNamed: Bool = [end.rule.command.first, end.command.first].contains(claim.device)
+        let isStillNamed = [end.rule.command.first, end.command.first].contains(claim.device)
         guard claim.isOn, !isStillNamed, !step.offerers(of: claim.device).isEmpty else { return }
-        let safeLevel: Bool = step.rules.relays.first { $0.device == claim.device }?.safeLevel ?? false
+        let safeLevel = step.rules.relays.first { $0.device == claim.device }?.safeLevel ?? false
         Demands.release(
             Demand(device: claim.device, board: claim.board, isOn: safeLevel, source: "the end of \(claim.source)"),
             &step)

@@ -93,7 +93,7 @@ struct AlarmConditions: Sendable {
     ///
     /// - Parameter onset: The time from its first sign until it was due without conditions.
     mutating func admits(_ onset: ClosedRange<Duration>, by rule: AlarmRule, at time: Duration) -> Bool {
-        let delay: Duration = onset.upperBound - onset.lowerBound
+        let delay = onset.upperBound - onset.lowerBound
         if let armedAt, time - armedAt < delay { return false }
         switch state {
         case .disarmed: return false
@@ -123,7 +123,7 @@ struct AlarmConditions: Sendable {
     /// - Parameter isEarly: `true` while the first reading of a series may still be on its way.
     func unknownCondition(isEarly: Bool) -> Evaluation.Unknown? {
         guard case .unknown(let unknown) = state else { return nil }
-        let isStillAwaited: Bool = isEarly && unknown.isUnseen && !isHiding
+        let isStillAwaited = isEarly && unknown.isUnseen && !isHiding
         return isStillAwaited ? nil : unknown
     }
 }

@@ -39,11 +39,11 @@ struct AlarmGroup: Sendable {
         guard let old else { return }
         if rule.hasConditions { conditions = old.conditions }
         for var alarm in old.alarms where rule.matches(alarm.evidence.source.series) {
-            let source: SiteSeries = hasOtherScope ? step.inPresentScope(alarm.evidence.source) : alarm.evidence.source
-            let key: AlarmKey = key(of: source, step)
+            let source = hasOtherScope ? step.inPresentScope(alarm.evidence.source) : alarm.evidence.source
+            let key = key(of: source, step)
             guard step.rules.exists(source) || !key.isCommon && key.owner != step.name, places[key.subject] == nil
             else { continue }
-            let states: StateNames = step.rules.states(of: source)
+            let states = step.rules.states(of: source)
             // Where the values have got another meaning, the alarm begins anew with the current one.
             guard old.rule.state == rule.state, rule.state == nil || states == alarm.evidence.states else { continue }
             alarm.evidence.source = source
@@ -70,7 +70,7 @@ struct AlarmGroup: Sendable {
     ///
     /// - Parameter source: `nil` for the alarm that no series matches.
     func key(of source: SiteSeries?, _ step: Step) -> AlarmKey {
-        let isCommon: Bool = step.rules.commonDuty(of: duty, for: source) != nil
+        let isCommon = step.rules.commonDuty(of: duty, for: source) != nil
         return AlarmKey(
             duty: duty, subject: source.map(step.rules.subject) ?? rule.absence,
             owner: isCommon ? nil : source?.board ?? step.name
@@ -105,7 +105,7 @@ struct AlarmGroup: Sendable {
     /// Adopts a rule that differs only in the limits which it reads from a bucket.
     mutating func setLimits(of new: AlarmRule, _ values: CurrentValues, now: Duration) {
         guard new != rule else { return }
-        let old: AlarmRule = exchange(&rule, with: new)
+        let old = exchange(&rule, with: new)
         calm = AlarmEvidence.CalmLimits(new)
         updateAll { alarm, rule in alarm.evidence.adapt(to: rule, from: old, values, now: now) }
     }
@@ -114,10 +114,10 @@ struct AlarmGroup: Sendable {
 
     /// Returns `true` if the reading has only moved the time of a calm alarm. Nearly all readings take this way.
     mutating func observeCalm(_ reading: Observation, number: Double, subject: String, now: Duration) -> Bool {
-        guard let calm, let place: Int = places[subject],
+        guard let calm, let place = places[subject],
             alarms[place].evidence.observeCalm(reading, number: number, calm, now: now)
         else { return false }
-        if let silence: Duration = calm.silence { agenda.add(deadline: reading.time + silence) }
+        if let silence = calm.silence { agenda.add(deadline: reading.time + silence) }
         return true
     }
 
@@ -136,14 +136,14 @@ struct AlarmGroup: Sendable {
             return
         }
         // The value of a condition may come later in the same message, so a rule with conditions waits for the tick.
-        let decidesNow: Bool = step.decides(alarms[place]) && !rule.hasConditions
+        let decidesNow = step.decides(alarms[place]) && !rule.hasConditions
         // A verdict for the time of an old reading would end the silence that has followed that reading.
-        let precedesSilence: Bool =
+        let precedesSilence =
             alarms[place].evidence.isRecalled(reading, now: step.now)
             && alarms[place].announcedState(under: rule, step) == .silent
-        let mayBeMissed: Bool = !decidesNow && !step.facts.index.isActive(alarms[place].key)
+        let mayBeMissed = !decidesNow && !step.facts.index.isActive(alarms[place].key)
         alarms[place].evidence.observe(reading, change, by: rule, mayBeMissed: mayBeMissed, step)
-        guard decidesNow, let due: Duration = Self.deadline(of: &alarms[place], by: rule, announcer, step),
+        guard decidesNow, let due = Self.deadline(of: &alarms[place], by: rule, announcer, step),
             due <= max(step.now, reading.time)
         else { return }
         evaluate(place, at: precedesSilence ? step.now : reading.time, values, &announcer, &step)
@@ -154,7 +154,7 @@ struct AlarmGroup: Sendable {
     /// Updates the conditions, and moves the windows that follow their values through time.
     mutating func advance(_ values: CurrentValues, _ step: Step) {
         if rule.hasConditions {
-            let wasDisarmed: Bool = conditions.isDisarmed
+            let wasDisarmed = conditions.isDisarmed
             conditions.update(rule, age: step.now - since, values, step)
             // Readings from a time in which the alarm was disarmed must not count. For example, the water that a pump
             // has drawn is not a leak.
@@ -169,9 +169,9 @@ struct AlarmGroup: Sendable {
     mutating func evaluateDueAlarms(_ values: CurrentValues, _ announcer: inout AlarmAnnouncer, _ step: inout Step)
         -> Duration?
     {
-        var earliest: Duration? = followsTime ? step.now : nil
+        var earliest = followsTime ? step.now : nil
         for place in agenda.takePlaces(among: alarms.indices, revision: step.facts.revision, now: step.now) {
-            guard let due: Duration = Self.deadline(of: &alarms[place], by: rule, announcer, step) else { continue }
+            guard let due = Self.deadline(of: &alarms[place], by: rule, announcer, step) else { continue }
             guard due <= step.now else {
                 agenda.add(deadline: due)
                 continue
@@ -189,18 +189,18 @@ struct AlarmGroup: Sendable {
     private static func deadline(of alarm: inout Alarm, by rule: AlarmRule, _ announcer: AlarmAnnouncer, _ step: Step)
         -> Duration?
     {
-        let isActive: Bool = step.facts.index.isActive(alarm.key) || announcer.isStored(alarm.metric)
+        let isActive = step.facts.index.isActive(alarm.key) || announcer.isStored(alarm.metric)
         return isActive ? step.now : alarm.evidence.deadline(silence: rule.silence, hold: rule.hold, now: step.now)
     }
 
     /// Returns why the rule may miss an alarm; `nil` if it has all its limits and conditions.
     func problem(_ step: Step) -> RuleProblem? {
         guard mayLackInput else { return nil }
-        let thresholds: [Threshold] = rule.limitKeys.map(Threshold.state) + rule.unless.map(\.threshold)
-        if let problem: InputProblem = thresholds.lazy.compactMap({ $0.problem(in: step.setpoints) }).first {
+        let thresholds = rule.limitKeys.map(Threshold.state) + rule.unless.map(\.threshold)
+        if let problem = thresholds.lazy.compactMap({ $0.problem(in: step.setpoints) }).first {
             return RuleProblem(rule.name, .alarmLacksLimit(problem))
         }
-        let isEarly: Bool = step.awaitsFirstReading(since: since, for: rule.maximumAge, unless: .alarmUnable, rule.name)
+        let isEarly = step.awaitsFirstReading(since: since, for: rule.maximumAge, unless: .alarmUnable, rule.name)
         return conditions.unknownCondition(isEarly: isEarly).map { RuleProblem(rule.name, .alarmLacksCondition($0)) }
     }
 
@@ -211,11 +211,11 @@ struct AlarmGroup: Sendable {
         _ place: Int, at time: Duration, _ values: CurrentValues, _ announcer: inout AlarmAnnouncer, _ step: inout Step
     ) {
         assert(step.decides(alarms[place]), "alarm \(rule.name) is evaluated by a gateway that does not own it")
-        if let missed: AlarmChange = alarms[place].takeMissedBeginning(rule, &conditions, step) {
+        if let missed = alarms[place].takeMissedBeginning(rule, &conditions, step) {
             announcer.raise(missed, alarms[place].key, of: alarms[place].evidence.source, as: .beyondLimit, &step)
         }
-        let announced: AlarmState = alarms[place].announcedState(under: rule, step)
-        let verdict: AlarmState = alarms[place].verdict(rule, &conditions, announced: announced, at: time, values, step)
+        let announced = alarms[place].announcedState(under: rule, step)
+        let verdict = alarms[place].verdict(rule, &conditions, announced: announced, at: time, values, step)
         if verdict != announced {
             announce(verdict, after: announced, of: alarms[place], values, &announcer, &step)
         } else if step.index.alarm(alarms[place].key)?.isCommandWaiting == true, alarms[place].evidence.isLive {
@@ -228,10 +228,10 @@ struct AlarmGroup: Sendable {
         _ announcer: inout AlarmAnnouncer,
         _ step: inout Step
     ) {
-        let source: SiteSeries = alarm.evidence.source
-        let lacksInput: Bool =
+        let source = alarm.evidence.source
+        let lacksInput =
             source.series.device == .derived && announcer.incompleteResults.contains(source.series.metric)
-        var change: AlarmChange = alarm.change(to: state, rule, conditions, lacksInput: lacksInput, values, step)
+        var change = alarm.change(to: state, rule, conditions, lacksInput: lacksInput, values, step)
         let grouping = SilenceGrouping(silence: rule.silence ?? .zero)
         switch state {
         case .normal:
@@ -240,7 +240,7 @@ struct AlarmGroup: Sendable {
             }
             return announcer.clear(change, alarm.key, &step)
         case .silent:
-            let others: [AlarmEvidence] = alarms.prefix(SilenceGrouping.searchLimit).map(\.evidence)
+            let others = alarms.prefix(SilenceGrouping.searchLimit).map(\.evidence)
             change.gatherTime = grouping.waitAtBeginning(for: others, now: step.now)
         case .beyondLimit: break
         }
@@ -252,13 +252,13 @@ struct AlarmGroup: Sendable {
 
     /// Raises the alarm that no series has matched a rule with `silent`. Returns the time at which that is due.
     private mutating func evaluateAbsence(_ announcer: inout AlarmAnnouncer, _ step: inout Step) -> Duration? {
-        guard let silence: Duration = rule.silence, !rule.hasRetiredSeries else { return nil }
-        let due: Duration = since + silence
-        let key: AlarmKey = key(of: nil, step)
+        guard let silence = rule.silence, !rule.hasRetiredSeries else { return nil }
+        let due = since + silence
+        let key = key(of: nil, step)
         guard step.isolation.heardUntil > due, step.index.alarm(key) == nil,
             conditions.admits(since...due, by: rule, at: step.now)
         else { return due }
-        let detail: String = "no sensor matching \(rule.series.pattern) has reported"
+        let detail = "no sensor matching \(rule.series.pattern) has reported"
         let change = AlarmChange(rule: rule, series: key.subject, isActive: true, detail: detail)
         announcer.raise(change, key, of: nil, as: .silent, &step)
         return due
@@ -271,7 +271,7 @@ struct AlarmGroup: Sendable {
             detail = "\(rule.series.pattern) is not watched for silence any more"
         } else if !alarms.isEmpty {
             detail = "a sensor matching \(rule.series.pattern) now reports"
-        } else if let cause: String = conditions.disarmingCause {
+        } else if let cause = conditions.disarmingCause {
             detail = "\(rule.series.pattern) \(cause)"
         } else {
             return nil

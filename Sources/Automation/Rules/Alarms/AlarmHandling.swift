@@ -57,21 +57,21 @@ enum AlarmHandling {
         for (key, marks) in step.index.marks where step.index.alarm(key) == nil { step.remove(marks.map(\.entry)) }
         guard !step.index.alarms.isEmpty else { return }
         let known = Dictionary(step.rules.alarms.map { ($0.duty, $0.rule) }) { first, _ in first }
-        let open: [FactIndex.Item<ActiveAlarm>] = step.index.alarms.filter { _, alarm in
-            let key: AlarmKey = alarm.key
-            let isOwn: Bool = key.owner.map(step.isPresent) == true ? key.owner == step.name : step.decides(key.duty)
+        let open = step.index.alarms.filter { _, alarm in
+            let key = alarm.key
+            let isOwn = key.owner.map(step.isPresent) == true ? key.owner == step.name : step.decides(key.duty)
             return isOwn && !step.index.isSilenced(alarm) && !step.index.has(.acknowledged, key)
         }
-        let due: [ActiveAlarm] = open.filter { entry, alarm in
-            guard let interval: Duration = known[alarm.key.duty]?.repeatInterval else { return false }
+        let due = open.filter { entry, alarm in
+            guard let interval = known[alarm.key.duty]?.repeatInterval else { return false }
             return step.age(of: step.index.mark(.reminded, of: alarm.key) ?? entry) >= interval
         }.map(\.content)
-        let dueKeys: Set<AlarmKey> = Set(due.map(\.key))
+        let dueKeys = Set(due.map(\.key))
         // The silent sensors of one rule are repeated together, so that people get one message.
-        let silentRules: Set<DutyID> = Set(due.filter(\.isSilence).map(\.key.duty))
+        let silentRules = Set(due.filter(\.isSilence).map(\.key.duty))
         for (entry, alarm) in open {
-            guard let rule: AlarmRule = known[alarm.key.duty] else { continue }
-            let isDue: Bool = dueKeys.contains(alarm.key) || alarm.isSilence && silentRules.contains(alarm.key.duty)
+            guard let rule = known[alarm.key.duty] else { continue }
+            let isDue = dueKeys.contains(alarm.key) || alarm.isSilence && silentRules.contains(alarm.key.duty)
             tend(alarm, entry, by: rule, isReminderDue: isDue, alarms, values, &step)
         }
     }
@@ -105,9 +105,9 @@ enum AlarmHandling {
         }
         recipients += addedNotifiers(of: alarm, entry, by: rule, &step).filter { !recipients.contains($0) }
         guard !recipients.isEmpty else { return }
-        var message: NotificationMessage = alarm.message
-        var age: String = "\(step.age(of: entry).wholeUnits.text) ago"
-        if !alarm.isSilence, let present: NotificationMessage = alarms.presentMessage(about: key, values, step),
+        var message = alarm.message
+        var age = "\(step.age(of: entry).wholeUnits.text) ago"
+        if !alarm.isSilence, let present = alarms.presentMessage(about: key, values, step),
             present.value != message.value
         {
             message = present
@@ -116,7 +116,7 @@ enum AlarmHandling {
         message.activeSince = entry.time
         message.text += " (\(age); \(reminder))"
         var notes = NotificationNotes()
-        if alarm.isSilence, let source: SiteSeries = alarm.source {
+        if alarm.isSilence, let source = alarm.source {
             notes.digest.gatherTime = .zero
             notes.digest.sensorTitle = step.rules.catalogue.title(of: source.series, on: source.board) ?? key.subject
         }
@@ -136,9 +136,9 @@ enum AlarmHandling {
             let line = AlarmEvent(
                 state: "escalated", alarm: alarm.name, series: alarm.key.subject,
                 text: "sent \(alarm.metric) to the added notifier \(notifier.name)")
-            let events: [FactIndex.Item<AlarmEvent>] = step.index.events
-            let mayHaveLostLine: Bool = events.count >= historyLimit && events[0].entry.id >= entry.id
-            let isRecorded: Bool = events.contains { $0.entry.id > entry.id && $0.content == line }
+            let events = step.index.events
+            let mayHaveLostLine = events.count >= historyLimit && events[0].entry.id >= entry.id
+            let isRecorded = events.contains { $0.entry.id > entry.id && $0.content == line }
             guard !mayHaveLostLine, !isRecorded else { continue }
             step.add(.event(line))
             // It inherits what waits for a removed notifier.
@@ -155,8 +155,8 @@ enum AlarmHandling {
     // MARK: History
 
     static func notifyHistory(_ change: AlarmChange, _ step: inout Step) {
-        var message: NotificationMessage = change.message(now: step.now, wall: step.wall)
-        let time: String = message.measuredAt?.iso8601 ?? ""
+        var message = change.message(now: step.now, wall: step.wall)
+        let time = message.measuredAt?.iso8601 ?? ""
         message.state = .history
         message.text = "history \(change.rule.name): \(change.series) \(change.detail), at \(time)"
         step.record(message)

@@ -33,10 +33,10 @@ extension AlarmMachine {
         if reading.kind == .ended { return loseValue(of: reading.source, at: reading.time, step) }
         for index in groups.indices where duties.contains(groups[index].duty) {
             if step.isOfRelay(reading.series), !groups[index].matches(reading.source, step) { continue }
-            let isTooOld: Bool = step.now - reading.time > groups[index].rule.maximumAge
+            let isTooOld = step.now - reading.time > groups[index].rule.maximumAge
             if isTooOld, !reading.kind.isConfirmation {
                 observeHistory(reading, change, for: [groups[index].duty], values, step)
-            } else if let place: Int = place(of: reading.source, in: index, step) {
+            } else if let place = place(of: reading.source, in: index, step) {
                 groups[index].observe(reading, change, at: place, isCurrent: isCurrent, values, &announcer, &step)
             }
         }
@@ -45,7 +45,7 @@ extension AlarmMachine {
     private mutating func followInWindows(_ news: Observation, for duties: [DutyID], _ step: Step) {
         for index in groups.indices
         where groups[index].rule.aggregate.followsTime && duties.contains(groups[index].duty) {
-            guard let place: Int = groups[index].place(of: step.rules.subject(of: news.source)) else { continue }
+            guard let place = groups[index].place(of: step.rules.subject(of: news.source)) else { continue }
             groups[index].update(place) { alarm, _ in alarm.evidence.follow(news) }
         }
     }
@@ -57,8 +57,8 @@ extension AlarmMachine {
 
     /// Returns the message of an active alarm with its present value; `nil` if it has none.
     func presentMessage(about key: AlarmKey, _ values: CurrentValues, _ step: Step) -> NotificationMessage? {
-        guard let group: AlarmGroup = groups.first(where: { $0.duty == key.duty }),
-            let alarm: Alarm = group.place(of: key.subject).map({ group.alarms[$0] }), alarm.evidence.isLive,
+        guard let group = groups.first(where: { $0.duty == key.duty }),
+            let alarm = group.place(of: key.subject).map({ group.alarms[$0] }), alarm.evidence.isLive,
             alarm.evidence.isViolated(group.rule, values), !alarm.evidence.hasValueEnded
         else { return nil }
         return alarm.change(to: .beyondLimit, group.rule, group.conditions, lacksInput: false, values, step)
@@ -95,17 +95,17 @@ extension AlarmMachine {
     ///   - startedAt: The start of this process.
     mutating func recall(_ stored: [Observation], _ values: CurrentValues, startedAt: Duration, _ step: Step) {
         let bySubject: [String: Observation] = Dictionary(stored.map { (step.rules.subject(of: $0.source), $0) }) { $1 }
-        let failed: Set<String> = Set(step.index.faults.compactMap(\.content.failure).filter(\.isOfSensor).map(\.name))
+        let failed = Set(step.index.faults.compactMap(\.content.failure).filter(\.isOfSensor).map(\.name))
         // A stored value waits for a live one. After a reload, a GPIO line is read again within a second.
-        let earliest: Duration = max(startedAt + RuleTiming.catchUpTime, step.now + .seconds(2))
+        let earliest = max(startedAt + RuleTiming.catchUpTime, step.now + .seconds(2))
         updateAllAlarms { alarm, rule in
             guard !alarm.evidence.hasReading else { return }
-            let source: SiteSeries = alarm.evidence.source
-            if var newest: Observation = bySubject[alarm.key.subject] {
+            let source = alarm.evidence.source
+            if var newest = bySubject[alarm.key.subject] {
                 if failed.contains(source.series.description) { newest.kind = .ended }
                 alarm.evidence.recall(newest, by: rule, notBefore: earliest, step)
             }
-            guard let current: Observation = values[source]?.current else { return }
+            guard let current = values[source]?.current else { return }
             if current.kind == .ended { return alarm.evidence.loseValue(at: step.now, by: rule) }
             if step.now - current.time <= rule.maximumAge { alarm.confirm(current, after: nil, by: rule, step) }
         }
@@ -116,12 +116,12 @@ extension AlarmMachine {
     /// - Parameter downtime: See ``HistoryRequest/Refill/downtime``.
     mutating func nextRefills(downtime: ClosedRange<Duration>?, _ step: Step) -> [HistoryRequest] {
         for index in groups.indices where groups[index].rule.window != nil {
-            let places: [Int] = groups[index].alarms.indices.filter { groups[index].alarms[$0].evidence.needsRefill }
+            let places = groups[index].alarms.indices.filter { groups[index].alarms[$0].evidence.needsRefill }
             for place in places { groups[index].update(place) { alarm, _ in alarm.evidence.needsRefill = false } }
-            let rule: AlarmRule = groups[index].rule
-            guard !places.isEmpty, let span: Duration = rule.armedPartOfWindow(before: step.wall) else { continue }
+            let rule = groups[index].rule
+            guard !places.isEmpty, let span = rule.armedPartOfWindow(before: step.wall) else { continue }
             return places.map { place in
-                let alarm: Alarm = groups[index].alarms[place]
+                let alarm = groups[index].alarms[place]
                 let window = AlarmWindow(rule, on: alarm.evidence.source, step)
                 let refill = HistoryRequest.Refill(alarm.key, rule: rule, window: window, downtime: downtime)
                 return HistoryRequest(alarm.evidence.source, for: .window(refill), span: span, at: step.timestamp)
@@ -132,7 +132,7 @@ extension AlarmMachine {
 
     /// Gives a window with stored readings to its alarm, unless an edit has changed the window meanwhile.
     mutating func adopt(_ refill: HistoryRequest.Refill, _ values: CurrentValues, _ step: Step) {
-        guard let index: Int = groups.firstIndex(where: { $0.duty == refill.key.duty }),
+        guard let index = groups.firstIndex(where: { $0.duty == refill.key.duty }),
             groups[index].rule.hasSameWindow(as: refill.rule), let place = groups[index].place(of: refill.key.subject)
         else { return }
         groups[index].update(place) { alarm, rule in alarm.evidence.adopt(refill, by: rule, values, step) }
@@ -163,9 +163,9 @@ extension AlarmMachine {
         _ lists: [(duty: DutyID, evidence: [EvidenceReport])], _ values: inout CurrentValues, _ step: Step
     ) {
         for (duty, evidence) in lists {
-            guard let index: Int = groups.firstIndex(where: { $0.duty == duty }) else { continue }
+            guard let index = groups.firstIndex(where: { $0.duty == duty }) else { continue }
             for other in evidence where groups[index].matches(other.source, step) && step.rules.exists(other.source) {
-                guard step.rules.isCommon(other.source), let place: Int = place(of: other.source, in: index, step)
+                guard step.rules.isCommon(other.source), let place = place(of: other.source, in: index, step)
                 else { continue }
                 groups[index].update(place) { alarm, rule in
                     alarm.evidence.merge(
@@ -195,9 +195,9 @@ extension AlarmMachine {
     /// Changes the existing alarms of a series.
     private mutating func updateAlarms(of source: SiteSeries, _ step: Step, _ change: (inout Alarm, AlarmRule) -> Void)
     {
-        let subject: String = step.rules.subject(of: source)
+        let subject = step.rules.subject(of: source)
         for index in groups.indices {
-            if let place: Int = groups[index].place(of: subject) { groups[index].update(place, change) }
+            if let place = groups[index].place(of: subject) { groups[index].update(place, change) }
         }
     }
 
@@ -206,7 +206,7 @@ extension AlarmMachine {
         of source: SiteSeries, for duties: [DutyID], _ step: Step, _ change: (inout Alarm, AlarmRule) -> Void
     ) {
         for index in groups.indices where duties.contains(groups[index].duty) && groups[index].rule.hasThreshold {
-            guard groups[index].matches(source, step), let place: Int = place(of: source, in: index, step) else {
+            guard groups[index].matches(source, step), let place = place(of: source, in: index, step) else {
                 continue
             }
             groups[index].update(place, change)

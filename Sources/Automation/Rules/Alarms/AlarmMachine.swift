@@ -73,17 +73,17 @@ struct AlarmMachine: Sendable {
     /// Returns `true` if the violation of a saved hold is over, although another one may have begun. A hold of the last
     /// process has not ended while it waits for its first value.
     func hasEnded(hold: SavedTimer, now: Duration) -> Bool {
-        guard let group: AlarmGroup = groups.first(where: { $0.duty == hold.duty }),
-            let place: Int = group.place(of: hold.subject)
+        guard let group = groups.first(where: { $0.duty == hold.duty }),
+            let place = group.place(of: hold.subject)
         else { return false }
-        let evidence: AlarmEvidence = group.alarms[place].evidence
+        let evidence = group.alarms[place].evidence
         return evidence.savedHold == nil && (evidence.violationTime(at: now) ?? .zero) < hold.elapsed
     }
 
     /// Returns the evidence of each common series, to be sent to the peers.
     func evidence(_ values: CurrentValues, _ step: Step) -> [(duty: DutyID, evidence: [EvidenceReport])] {
         groups.map { group in
-            let reports: [EvidenceReport] = group.alarms.filter(\.key.isCommon).map {
+            let reports = group.alarms.filter(\.key.isCommon).map {
                 $0.evidence.report(
                     by: group.rule, values, heardUntil: step.heardUntil($0.evidence.source), now: step.now)
             }
@@ -104,14 +104,14 @@ struct AlarmMachine: Sendable {
     ) {
         announcer.restore(stored: stored)
         isOverLimit = false
-        let earlier: [AlarmGroup] = exchange(&groups, with: [])
+        let earlier = exchange(&groups, with: [])
         announcer.newNames = announcer.newNames.filter { duty, _ in
             step.index.alarms.contains { $0.content.key.duty == duty }
         }
         announcer.formerEscalations = Dictionary(earlier.map { ($0.duty, $0.rule.escalation) }) { $1 }
-        let removed: [AlarmGroup] = earlier.filter { old in !step.rules.alarms.contains { $0.duty == old.duty } }
+        let removed = earlier.filter { old in !step.rules.alarms.contains { $0.duty == old.duty } }
         for new in step.rules.alarms {
-            var predecessor: AlarmGroup? = earlier.first { $0.duty == new.duty && $0.rule.watchesSame(as: new.rule) }
+            var predecessor = earlier.first { $0.duty == new.duty && $0.rule.watchesSame(as: new.rule) }
             if predecessor == nil, let renamed = removed.first(where: { $0.rule.isRenamed(to: new.rule) }) {
                 announcer.newNames[renamed.duty] = new.rule.name
                 predecessor = renamed
@@ -143,14 +143,14 @@ struct AlarmMachine: Sendable {
 
     /// Returns the place of a series' alarm in a group. A new alarm is added; the result is `nil` if there is no room.
     mutating func place(of source: SiteSeries, in index: Int, _ step: Step) -> Int? {
-        let subject: String = step.rules.subject(of: source)
-        if let place: Int = groups[index].place(of: subject) { return place }
+        let subject = step.rules.subject(of: source)
+        if let place = groups[index].place(of: subject) { return place }
         guard count < AlarmRule.alarmLimit else {
             isOverLimit = true
             return nil
         }
-        let rule: AlarmRule = groups[index].rule
-        let key: AlarmKey = groups[index].key(of: source, step)
+        let rule = groups[index].rule
+        let key = groups[index].key(of: source, step)
         var evidence = AlarmEvidence(source, states: step.rules.states(of: source), now: step.now)
         evidence.resume(savedTimers.remove(of: subject, duty: key.duty), by: rule)
         return groups[index].add(Alarm(key, ruleName: rule.name, evidence: evidence, step.rules))
@@ -160,12 +160,12 @@ struct AlarmMachine: Sendable {
     private mutating func followScope(_ step: inout Step) {
         for (entry, active) in step.index.alarms
         where (active.key.owner ?? entry.author) == step.name || step.decides(active) {
-            guard let group: AlarmGroup = groups.first(where: { $0.duty == active.key.duty }) else { continue }
-            let isAbsence: Bool = active.key.subject == group.rule.absence
+            guard let group = groups.first(where: { $0.duty == active.key.duty }) else { continue }
+            let isAbsence = active.key.subject == group.rule.absence
             let former = isAbsence ? nil : active.source ?? SiteSeries(description: active.key.subject, board: nil)
-            let source: SiteSeries? =
+            let source =
                 active.key.isCommon && step.rules.isSite ? former : former.map(step.inPresentScope)
-            let key: AlarmKey = group.key(of: source, step)
+            let key = group.key(of: source, step)
             guard key != active.key, [nil, step.name].contains(key.owner), source.map(step.rules.exists) ?? isAbsence
             else { continue }
             announcer.move(active.key, to: key, of: source, &step)
@@ -176,8 +176,8 @@ struct AlarmMachine: Sendable {
     private func inheritAlarms(_ step: inout Step) {
         for group in groups {
             for alarm in group.alarms where [nil, step.name].contains(alarm.evidence.source.board) {
-                let source: SiteSeries = alarm.evidence.source
-                let formerMetric: String = AlarmRule.metric(name: group.rule.name, subject: source.series.description)
+                let source = alarm.evidence.source
+                let formerMetric = AlarmRule.metric(name: group.rule.name, subject: source.series.description)
                 guard announcer.isStored(formerMetric), step.index.alarm(alarm.key) == nil else { continue }
                 announcer.resume(alarm.key, of: source, by: group.rule, &step)
             }
@@ -203,22 +203,22 @@ struct AlarmMachine: Sendable {
     /// Ends an active alarm whose gateway, rule or device is gone. If this gateway has not seen its series yet, it
     /// watches that from now on.
     private mutating func review(_ active: ActiveAlarm, raisedBy author: String, _ step: inout Step) {
-        let key: AlarmKey = active.key
-        if let owner: String = key.owner, owner != step.name {
-            let members: [String] = step.duties.knownPeers
-            let wasRemoved: Bool = !members.isEmpty && !members.contains(owner)
+        let key = active.key
+        if let owner = key.owner, owner != step.name {
+            let members = step.duties.knownPeers
+            let wasRemoved = !members.isEmpty && !members.contains(owner)
             if wasRemoved, step.isInformed, step.isResponsible(for: owner) { announcer.clearUnwatched(active, &step) }
             return
         }
         guard !key.isCommon || step.isInformed else { return }
-        guard let index: Int = groups.firstIndex(where: { $0.duty == key.duty }) else {
+        guard let index = groups.firstIndex(where: { $0.duty == key.duty }) else {
             // A peer may still have the rule.
             if !key.isCommon || step.isAbandoned(key.duty, of: author) { announcer.clearUnwatched(active, &step) }
             return
         }
         guard groups[index].key(of: active.source, step).isCommon == key.isCommon else {
             // It is of a device that this gateway does not share with its peers, or no longer has.
-            let isOwn: Bool = author == step.name || !step.duties.knownPeers.contains(author)
+            let isOwn = author == step.name || !step.duties.knownPeers.contains(author)
             if isOwn { announcer.clearUnwatched(active, &step) }
             return
         }
@@ -227,9 +227,8 @@ struct AlarmMachine: Sendable {
             return announcer.move(key, to: renamed, of: active.source, &step)
         }
         if key.subject == groups[index].rule.absence {
-            if let end: AlarmChange = groups[index].endOfAbsence { announcer.clear(end, key, &step) }
-        } else if let source: SiteSeries = active.source, groups[index].matches(source, step), step.rules.exists(source)
-        {
+            if let end = groups[index].endOfAbsence { announcer.clear(end, key, &step) }
+        } else if let source = active.source, groups[index].matches(source, step), step.rules.exists(source) {
             _ = place(of: source, in: index, step)
         } else {
             announcer.clearUnwatched(active, &step)

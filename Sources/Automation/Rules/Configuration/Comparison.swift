@@ -32,7 +32,7 @@ package struct Comparison: Hashable, Sendable, CustomStringConvertible {
         func fault(at index: String.Index, _ message: String) -> SyntaxError {
             SyntaxError(offset: text.distance(from: text.startIndex, to: index), message: message)
         }
-        let isSign: (Character) -> Bool = { "<>=!≤≥≠".contains($0) }
+        let isSign = { "<>=!≤≥≠".contains($0) }
         let signs = text.drop { !isSign($0) }.prefix(while: isSign)
         guard !signs.isEmpty else { throw fault(at: text.startIndex, "it lacks one of <, <=, >, >=, == and !=") }
         guard let sign = Operator(rawValue: String(signs)) else {
@@ -46,10 +46,10 @@ package struct Comparison: Hashable, Sendable, CustomStringConvertible {
         guard left.contains("/"), left.first != "/", left.last != "/", !left.contains("*") else {
             throw fault(at: left.startIndex, "it must begin with a series as DEVICE/METRIC, without patterns")
         }
-        let word: String = right.lowercased()
-        let isWord: Bool = StateNames.isValid(name: word) && Double(word) == nil
+        let word = right.lowercased()
+        let isWord = StateNames.isValid(name: word) && Double(word) == nil
         state = isWord && Self.flags[word[...]] == nil ? word : nil
-        guard let threshold: Threshold = state == nil ? Self.threshold(right) : .number(1) else {
+        guard let threshold = state == nil ? Self.threshold(right) : .number(1) else {
             throw fault(at: right.startIndex, "it must end with a number without a unit, a state, or BUCKET/KEY")
         }
         if isWord, sign != .equal, sign != .unequal {

@@ -46,9 +46,9 @@ extension RuleSet {
 
     /// Returns a test for the devices that a rule names, or of whose series a rule reads one.
     package var watchTest: (DeviceID, _ series: [Series]) -> Bool {
-        let inputs: [String] = inputs
+        let inputs = inputs
         return { device, series in
-            let prefix: String = device.rawValue + "/"
+            let prefix = device.rawValue + "/"
             if inputs.contains(where: { $0.hasPrefix(prefix) }) { return true }
             return alarms.map(\.rule).contains { rule in
                 // A leak sensor may have sent only the state of its battery so far.

@@ -94,7 +94,7 @@ package struct RuleSet: Sendable {
             Notifier($0, duty: Self.duty(ofSiteNotifier: $0).id)
         }
         for place in alarms.indices where alarms[place].rule.lacksNotifier {
-            let rule: AlarmRule = alarms[place].rule
+            let rule = alarms[place].rule
             alarms[place].rule.notify += defaults.filter { !rule.notify.contains($0) && !rule.escalation.contains($0) }
         }
     }
@@ -144,7 +144,7 @@ package struct RuleSet: Sendable {
 
     /// Returns for how long a run may stay in this phase; `nil` if its control has no such limit.
     func limit(of phase: ControlPhase) -> Duration? {
-        let rule: ControlRule? = controls.first { $0.name == phase.control }
+        let rule = controls.first { $0.name == phase.control }
         switch phase.state {
         case .running: return rule?.longestRun
         case .resting: return rule?.rest

@@ -91,7 +91,7 @@ struct DerivationMachine: Sendable {
 
     /// Continues from a total that the ring has. It may be later than the saved one, or from before the site.
     mutating func recall(_ reading: Observation, _ values: CurrentValues, _ step: Step) {
-        let name: String = reading.series.description
+        let name = reading.series.description
         for index in derivations.indices where derivations[index].rule.inputs.contains(name) {
             derivations[index].falls.recall(reading, as: name)
         }
@@ -146,7 +146,7 @@ struct DerivationMachine: Sendable {
             let rule = derivations[index].rule
             let inputs = awaitsInputs(index, values, step) ? nil : inputs(of: rule, at: step.now, values)
             let isOwner = owns(index, values, step)
-            let hasEnded: Bool = isOwner && inputs == nil && rule.function != .energy
+            let hasEnded = isOwner && inputs == nil && rule.function != .energy
             if hasEnded { ended.append(rule) }
             // A relay may wait for the result.
             if exchange(&derivations[index].hasEnded, with: hasEnded), inputs != nil,
@@ -158,7 +158,7 @@ struct DerivationMachine: Sendable {
             derivations[index].due = max(derivations[index].due + rule.interval, step.now)
             integrate(index, until: step.now, values)
             guard let inputs else { continue }
-            let earlier: [Double]? = numbersBeforeFalls(in: inputs, of: index, values, step)
+            let earlier = numbersBeforeFalls(in: inputs, of: index, values, step)
             guard isOwner else { continue }
             // Two readings keep the use of the other inputs apart from the fall.
             if let earlier {
@@ -174,10 +174,10 @@ struct DerivationMachine: Sendable {
     private mutating func numbersBeforeFalls(
         in inputs: [Observation], of index: Int, _ values: CurrentValues, _ step: Step
     ) -> [Double]? {
-        let rule: DerivedSeries = derivations[index].rule
+        let rule = derivations[index].rule
         guard [.sum, .difference].contains(rule.function) else { return nil }
         return derivations[index].falls.numbersBeforeFalls(in: inputs, named: rule.inputs) { name in
-            let kind: SeriesKind? = values[name].first?.newest.map { step.rules.meaning(of: $0.source).kind }
+            let kind = values[name].first?.newest.map { step.rules.meaning(of: $0.source).kind }
             return kind == .counter || kind == .resettingCounter
         }
     }
@@ -199,7 +199,7 @@ struct DerivationMachine: Sendable {
     }
 
     private func owns(_ index: Int, _ values: CurrentValues, _ step: Step) -> Bool {
-        if let duty: DutyID = step.rules.commonDuty(of: derivations[index].duty) { return step.decides(duty) }
+        if let duty = step.rules.commonDuty(of: derivations[index].duty) { return step.decides(duty) }
         return derivations[index].rule.function.toleratesGaps || firstInput(of: index, values)?.origin == .thisGateway
     }
 
@@ -212,7 +212,7 @@ struct DerivationMachine: Sendable {
         guard owns(index, values, step), isTrusted(rule, values, step) else { return nil }
         let usable = found.flatMap(\.sources)
         if rule.function != .energy, Self.differInKind(converted(usable, for: rule, values), for: rule) {
-            let units: [String] = Set(usable.compactMap(\.series.unit)).sorted()
+            let units = Set(usable.compactMap(\.series.unit)).sorted()
             return RuleProblem(rule.name, .unitsDiffer(units, hasResult: !rule.function.toleratesGaps))
         }
         guard rule.function.toleratesGaps else { return nil }
@@ -302,7 +302,7 @@ struct DerivationMachine: Sendable {
     private func sources(of input: String, for rule: DerivedSeries, at time: Duration, _ values: CurrentValues)
         -> [Observation]
     {
-        let maximumAge: Duration = values.maximumAge(of: input, declared: rule.declaredAge)
+        let maximumAge = values.maximumAge(of: input, declared: rule.declaredAge)
         return values[input].compactMap { entry in
             // A total counts only what was measured.
             if rule.function != .energy, entry.newest?.isUsable == false || entry.current == nil {

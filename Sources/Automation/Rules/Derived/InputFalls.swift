@@ -23,7 +23,7 @@ struct InputFalls: Sendable {
 
         /// Returns the value that its use alone would have led to.
         mutating func advance(to next: Double, isCounter: () -> Bool) -> Double {
-            let last: Double = exchange(&value, with: next)
+            let last = exchange(&value, with: next)
             guard next != last else { return next }
             if let (peak, changesLeft) = dip.take() {
                 if next >= peak { return last + next - peak }
@@ -32,7 +32,7 @@ struct InputFalls: Sendable {
             if next > last { lastRise = next - last }
             guard last - next > lastRise, isCounter() else { return next }
             // After a reset, the new value is use.
-            let use: Double = next < last / 2 && next <= 4 * lastRise ? max(next, 0) : 0
+            let use = next < last / 2 && next <= 4 * lastRise ? max(next, 0) : 0
             dip = (last + use, InputFalls.longestDip)
             return last + use
         }
@@ -45,7 +45,7 @@ struct InputFalls: Sendable {
 
     /// Continues from a reading of the ring, as a meter may fall while the gateway is off.
     mutating func recall(_ reading: Observation, as name: String) {
-        guard inputs[name] == nil, let value: Double = reading.number else { return }
+        guard inputs[name] == nil, let value = reading.number else { return }
         inputs[name] = Input(value: value, unit: reading.series.unit)
     }
 
@@ -57,11 +57,11 @@ struct InputFalls: Sendable {
     mutating func numbersBeforeFalls(in present: [Observation], named names: [String], isCounter: (String) -> Bool)
         -> [Double]?
     {
-        let shown: [Double] = present.compactMap(\.number)
-        var numbers: [Double] = shown
+        let shown = present.compactMap(\.number)
+        var numbers = shown
         for (place, name) in names.enumerated() {
-            let unit: String? = present[place].series.unit
-            var input: Input = inputs[name]?.converted(to: unit) ?? Input(value: shown[place], unit: unit)
+            let unit = present[place].series.unit
+            var input = inputs[name]?.converted(to: unit) ?? Input(value: shown[place], unit: unit)
             numbers[place] = input.advance(to: shown[place]) { isCounter(name) }
             inputs[name] = input
         }

@@ -5,7 +5,7 @@ extension Duration {
 
     /// The duration as people say it: in seconds up to two minutes, in minutes up to two hours, and then in hours.
     var wholeUnits: Duration {
-        let seconds: Int64 = components.seconds
+        let seconds = components.seconds
         let unit: Int64 =
             switch seconds {
             case ..<120: 1

@@ -17,11 +17,11 @@ struct HistoryReader: Sendable {
     /// The times of stored readings mean something only to a trusted clock.
     mutating func requestNext(_ alarms: inout AlarmMachine, _ step: inout Step) {
         guard !isWaiting, step.timestamp.isTrusted, step.isInformed, let start else { return }
-        let downtime: ClosedRange<Duration>? = start.lastStored.map {
+        let downtime = start.lastStored.map {
             min(step.timestamp.sinceBoot(at: $0), start.time)...start.time
         }
-        var requests: [HistoryRequest] = alarms.nextRefills(downtime: downtime, step)
-        if requests.isEmpty, let source: SiteSeries = quietSeries.popLast() {
+        var requests = alarms.nextRefills(downtime: downtime, step)
+        if requests.isEmpty, let source = quietSeries.popLast() {
             requests.append(
                 HistoryRequest(source, for: .rhythm(Rhythm(), last: nil), span: Rhythm.pauseMemory, at: step.timestamp))
         }

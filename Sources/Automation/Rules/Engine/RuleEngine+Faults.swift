@@ -18,17 +18,17 @@ extension RuleEngine {
     ///   - hasLeftCluster: `true` if the devices were stopped on purpose, so that the problems of rules are no faults.
     mutating func checkFaults(beside conditions: [Condition], hasLeftCluster: Bool, _ step: inout Step) {
         countSilences(step)
-        let diagnosis: Diagnosis = diagnosis(step.rules, step.isolation, step.index)
-        let armed: [AlarmRule] = alarms.armedRules(step)
-        let problems: [RuleProblem] = hasLeftCluster ? [] : problems(step.index, includingUnrepaired: false)
+        let diagnosis = diagnosis(step.rules, step.isolation, step.index)
+        let armed = alarms.armedRules(step)
+        let problems = hasLeftCluster ? [] : problems(step.index, includingUnrepaired: false)
         alarmsWithoutNumbers = diagnosis.alarmsWithoutNumbers(among: armed)
-        let reported: [Fault] =
+        let reported =
             Self.faults(among: conditions, and: problems, step)
             + diagnosis.blindAlarms(among: armed).compactMap { Fault($0, step) }
         FaultRecorder.removeRepaired(diagnosis, &step)
-        var found: [Fault] = reported.flatMap(diagnosis.traced).distinct(by: \.id)
+        var found = reported.flatMap(diagnosis.traced).distinct(by: \.id)
         step.updateIsolationVerdict { [step] in Self.hasLostNetwork(withPeersAt: $0, found, step) }
-        if let since: Duration = step.isolation.cutOffSince { found.append(.cutOff(step.name, for: step.now - since)) }
+        if let since = step.isolation.cutOffSince { found.append(.cutOff(step.name, for: step.now - since)) }
         faultRecorder.record(found, diagnosis, &step)
         alarms.pauseHolds(where: faultRecorder.unreachableSeries(step), now: step.now)
         values.setUnheard(at: step.now, where: faultRecorder.unheardSeries(step))
@@ -36,14 +36,14 @@ extension RuleEngine {
     }
 
     private mutating func countSilences(_ step: Step) {
-        let watchers: [RuleSet.Alarm] = step.rules.alarms.filter { $0.rule.hasThreshold && $0.rule.expectsSigns }
+        let watchers = step.rules.alarms.filter { $0.rule.hasThreshold && $0.rule.expectsSigns }
         let hasPattern: [DutyID: Bool] = Dictionary(watchers.map { ($0.duty, $0.rule.hasPattern) }) { $0 || $1 }
         var looks: [SiteSeries: DeviceSilences.Look] = [:]
         for entry in values.unsorted where !watchers.isEmpty {
-            guard let source: SiteSeries = entry.newest?.source, source.series.device != .derived else { continue }
-            let kinds: [Bool] = interests.match(source.series, step.rules).duties.compactMap { hasPattern[$0] }
+            guard let source = entry.newest?.source, source.series.device != .derived else { continue }
+            let kinds = interests.match(source.series, step.rules).duties.compactMap { hasPattern[$0] }
             guard !kinds.isEmpty, !step.isOfRelay(source.series) else { continue }
-            var look: DeviceSilences.Look = looks[source.wholeDevice] ?? DeviceSilences.Look()
+            var look = looks[source.wholeDevice] ?? DeviceSilences.Look()
             look.heardAt = [look.heardAt, entry.health.usableAt, entry.health.loss?.rejectedAt].compactMap(\.self).max()
             if entry.unheardSince != nil { look.canBeHeard = false }
             if kinds.contains(true) { look.isUnderPattern = true }
@@ -66,12 +66,12 @@ extension RuleEngine {
 
     /// Returns `true` if the virtual IP or a device of the site has vanished at about the same time as the peers.
     private static func hasLostNetwork(withPeersAt time: Duration, _ found: [Fault], _ step: Step) -> Bool {
-        let hasLostAddress: Bool = step.ownFaults.contains { entry, fault in
-            let recordedAt: Duration = step.facts.arrival(of: entry.id) ?? step.now
+        let hasLostAddress = step.ownFaults.contains { entry, fault in
+            let recordedAt = step.facts.arrival(of: entry.id) ?? step.now
             return fault.kind == .siteAddressUnheld && recordedAt > time
         }
-        let hasLostDevice: Bool = found.compactMap(\.failure).contains { failure in
-            let vanishedAt: Duration = step.now - failure.initialDuration
+        let hasLostDevice = found.compactMap(\.failure).contains { failure in
+            let vanishedAt = step.now - failure.initialDuration
             return failure.isAbsence && failure.board == nil && vanishedAt >= time - Symptom.spread
         }
         return hasLostAddress || hasLostDevice
@@ -82,13 +82,13 @@ extension RuleEngine {
     /// - Parameter includingUnrepaired: `true` adds the failed equipment that only the fact set still has. That is
     ///   shown in the status, but is no new evidence for a fault check.
     private func problems(_ index: FactIndex, includingUnrepaired: Bool) -> [RuleProblem] {
-        var all: [RuleProblem] =
+        var all =
             relays.problems + alarms.problems + derivation.problems + clockProblems + outbox.problems
-        let unrepaired: [RuleProblem] = FaultRecorder.unrepaired(in: index, of: name)
+        let unrepaired = FaultRecorder.unrepaired(in: index, of: name)
         for problem in unrepaired where includingUnrepaired && !all.contains(where: problem.isSameCondition) {
             all.append(problem)
         }
-        let known: [RuleProblem] = all + unrepaired
+        let known = all + unrepaired
         all += alarmsWithoutNumbers.filter { !known.contains(where: $0.isSameCondition) }
         all += index.silenceEnds.map { RuleProblem($0.pattern, .silenced(until: $0.until)) }
         if isStateTooLarge { all.append(RuleProblem("state", .stateTooLarge)) }

@@ -52,7 +52,7 @@ extension RuleEngine {
                 observeAndForward(Swift.exchange(&observations, with: []), &step)
                 doubt(metric, of: device, until: timestamp.sinceBoot, &step)
             case .retained(let reading):
-                let source: SiteSeries = source(of: reading.series, step)
+                let source = source(of: reading.series, step)
                 values.noteRetained(reading.value, of: source, at: reading.timestamp.sinceBoot)
                 alarms.noteRetained(reading.value, of: source, step)
             case .retainedChange(let reading):
@@ -75,7 +75,7 @@ extension RuleEngine {
                 observeAndForward(Swift.exchange(&observations, with: []), &step)
                 endValues(by: ValueEnd(of: device, at: timestamp), &step)
             case .online(let device, let timestamp):
-                let returns: [Observation] = entries(of: device, step).filter { $0.health.loss != nil }
+                let returns = entries(of: device, step).filter { $0.health.loss != nil }
                     .compactMap(\.newest).map {
                         Observation(source: $0.source, value: $0.value, time: timestamp.sinceBoot)
                     }
@@ -83,7 +83,7 @@ extension RuleEngine {
                 sendToPeers(.returns, returns, &step)
             case .withdrawn(let device, let timestamp):
                 observeAndForward(Swift.exchange(&observations, with: []), &step)
-                let ends: [Observation] = entries(of: device, step).compactMap(\.newest).map {
+                let ends = entries(of: device, step).compactMap(\.newest).map {
                     Observation(source: $0.source, value: $0.value, time: timestamp.sinceBoot, kind: .ended)
                 }
                 withdraw(ends, &step)
@@ -109,10 +109,10 @@ extension RuleEngine {
 
     /// Gives a retained value to the alarms. Signs of life no longer confirm the last reading, as that would end them.
     private mutating func observeRetained(_ reading: Reading, _ step: inout Step) {
-        let source: SiteSeries = source(of: reading.series, step)
-        let time: Duration = reading.timestamp.sinceBoot
+        let source = source(of: reading.series, step)
+        let time = reading.timestamp.sinceBoot
         // The device may not have had a peer's later reading to compare with.
-        if let last: Observation = values[source]?.dated, last.kind != .ended {
+        if let last = values[source]?.dated, last.kind != .ended {
             guard last.time < time, last.value != reading.value else { return }
         }
         doubt(reading.series.metric, of: reading.series.device, until: step.now, &step)
@@ -193,9 +193,9 @@ extension RuleEngine {
     /// would.
     mutating func endResult(of rule: DerivedSeries, _ step: inout Step) {
         let oldest = step.now - rule.maximumAge
-        let inherited: [String] = rule.inputs.filter { values.inheritedValue(of: $0, since: oldest) != nil }
+        let inherited = rule.inputs.filter { values.inheritedValue(of: $0, since: oldest) != nil }
         let usable = rule.inputs.count { input in
-            let maximumAge: Duration = values.maximumAge(of: input, declared: rule.declaredAge)
+            let maximumAge = values.maximumAge(of: input, declared: rule.declaredAge)
             switch values.state(of: values[input].first, maximumAge: maximumAge, now: step.now) {
             case .current, .checking, .uncertain: return true
             case .none, .failed, .old: return inherited.contains(input)

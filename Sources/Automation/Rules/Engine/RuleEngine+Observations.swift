@@ -36,22 +36,22 @@ extension RuleEngine {
         } else if !match.isWanted {
             return nil
         }
-        let entry: Observation = step.rules.inTable(observation)
+        let entry = step.rules.inTable(observation)
         if !observation.kind.isConfirmation || values[entry.source]?.current?.number == nil {
             derivation.inputWillChange(at: observation.time, for: match.duties, values)
         }
-        var duties: [DutyID] = match.duties
+        var duties = match.duties
         if observation.kind == .sent, observation.actual == nil, case .number(let number) = observation.value {
-            let subject: String =
+            let subject =
                 observation.source.board == nil ? match.name : step.rules.subject(of: observation.source)
             duties = alarms.observeCalm(observation, number: number, subject: subject, for: duties, now: step.now)
         }
-        let previous: Observation? = duties.isEmpty ? nil : values.lastValue(of: entry.source, named: match.name)
+        let previous = duties.isEmpty ? nil : values.lastValue(of: entry.source, named: match.name)
         values.observe(entry, named: match.name)
         if match.concernsRelays { hasNewValues = true }
         guard !duties.isEmpty else { return match }
         let change = ValueChange(previous: previous, last: values.lastValue(of: entry.source, named: match.name))
-        let isCurrent: Bool =
+        let isCurrent =
             !observation.kind.isConfirmation || values[entry.source]?.current?.time == observation.time
         alarms.observe(observation, change, for: duties, isCurrent: isCurrent, values, &step)
         return match
@@ -60,16 +60,16 @@ extension RuleEngine {
     /// Ends the values of a device that is gone. A series that only patterns match is forgotten, as nothing has failed.
     mutating func withdraw(_ ends: [Observation], _ step: inout Step) {
         for end in ends { observe(end, &step) }
-        let named: Set<String> = Set(step.rules.inputs + step.rules.alarms.map(\.rule.series.pattern))
-        let gone: Set<SiteSeries> = Set(ends.map(step.rules.inTable).map(\.source))
+        let named = Set(step.rules.inputs + step.rules.alarms.map(\.rule.series.pattern))
+        let gone = Set(ends.map(step.rules.inTable).map(\.source))
         values.keepSeries { !gone.contains($0) || named.contains($0.series.description) }
     }
 
     mutating func observeHistory(_ history: [Observation], _ step: Step) {
         for reading in history {
-            let match: Interests.Match = interests.match(reading.series, step.rules)
+            let match = interests.match(reading.series, step.rules)
             guard !match.duties.isEmpty else { continue }
-            let previous: Observation? = values.lastValue(of: reading.source, named: match.name)
+            let previous = values.lastValue(of: reading.source, named: match.name)
             values.observeLate(reading)
             let change = ValueChange(previous: previous, last: values.lastValue(of: reading.source, named: match.name))
             alarms.observeHistory(reading, change, for: match.duties, values, step)

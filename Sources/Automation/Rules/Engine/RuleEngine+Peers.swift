@@ -48,9 +48,9 @@ extension RuleEngine {
             if reading.kind != .ended, reading.time > heardUntil + CurrentValues.tolerance {
                 derivation.dropGuesses(for: interests.match(reading.series, step.rules).duties, now: step.now)
             }
-            let entry: Observation = step.rules.inTable(reading)
+            let entry = step.rules.inTable(reading)
             guard values.isNews(entry) else { continue }
-            let isFirst: Bool = values[entry.source]?.current == nil
+            let isFirst = values[entry.source]?.current == nil
             observe(reading, &step)
             // The peer says next whether it may have missed a change since.
             if isFirst { values.noteReconnection(of: entry.source, at: step.now) }
@@ -82,13 +82,13 @@ extension RuleEngine {
         content.ages = facts.agesForPeers(now: now)
         content.adjustmentDigest = rules.adjustmentDigest
         let state = content.encoded
-        let needsValues: Bool = due.contains(where: \.needsValues)
+        let needsValues = due.contains(where: \.needsValues)
         let dated = needsValues ? values.all.flatMap(\.forPeers) : []
         let sleeps = dated.compactMap(values.guessedSleep)
-        let kept: [Observation] = dated.filter { $0.kind == .ended }.map {
+        let kept = dated.filter { $0.kind == .ended }.map {
             values[$0.source].flatMap { $0.health.loss?.rejectedAt == nil ? $0.lastUsable : nil } ?? $0
         }
-        let unbroken: [Observation] = dated.filter { $0.isUsable && values[$0.source]?.lostAt(after: $0.time) == nil }
+        let unbroken = dated.filter { $0.isUsable && values[$0.source]?.lostAt(after: $0.time) == nil }
         let table =
             messages(.guessedSleeps, of: sleeps, now: now)
             + messages(.currentValues, of: dated, now: now)
@@ -113,7 +113,7 @@ extension RuleEngine {
     }
 
     func messages(_ kind: RuleMessage.Kind, of all: [Observation], now: Duration) -> [[UInt8]] {
-        let readings: [Observation] = rules.isSite ? all : all.compactMap { rules.forPeers($0, from: name) }
+        let readings = rules.isSite ? all : all.compactMap { rules.forPeers($0, from: name) }
         return stride(from: 0, to: readings.count, by: RuleMessage.readingsPerMessage).map { start in
             RuleMessage.header(kind, run: run, now: now)
                 + RuleMessage.body(of: readings[start...].prefix(RuleMessage.readingsPerMessage))

@@ -20,7 +20,7 @@ extension RuleEngine {
     /// ended since starts no relay.
     mutating func recall(from ring: RingSnapshot, _ step: Step) {
         // A clock that is behind gives all observations the same time, so only the stored times can order them.
-        var ordered: RingSnapshot = ring
+        var ordered = ring
         ordered.latest.sort { $0.time > $1.time }
         let hasEnded: [SiteSeries: Bool] = Dictionary(ordered.latest.map { ($0.source, $0.hasEnded) }) { new, _ in new }
         for observation in observer.recalled(from: ordered, gateway: name, at: step.timestamp) {
@@ -39,7 +39,7 @@ extension RuleEngine {
             if observation.time > startedAt ?? step.now { values.observe(observation.dated, named: match.name) }
         }
         guard !step.rules.alarms.isEmpty else { return }
-        let stored: [Observation] = observer.newestValues(in: ring, gateway: name, at: step.timestamp)
+        let stored = observer.newestValues(in: ring, gateway: name, at: step.timestamp)
         alarms.recall(stored, values, startedAt: startedAt ?? step.now, step)
     }
 }

@@ -29,9 +29,9 @@ extension RuleEngine {
 
     /// The state to write at a stop; `nil` if the disk has it.
     package func unsavedState(at timestamp: Timestamp) -> [UInt8]? {
-        let isolation: Isolation = isolationDetector.isolation(at: timestamp.sinceBoot)
-        let running: SavedTimers = runningTimers(isFinal: true, facts.index, isolation, at: timestamp)
-        let hasTimers: Bool = !running.isEmpty || !timers.saved.isEmpty || shortestLimit != nil
+        let isolation = isolationDetector.isolation(at: timestamp.sinceBoot)
+        let running = runningTimers(isFinal: true, facts.index, isolation, at: timestamp)
+        let hasTimers = !running.isEmpty || !timers.saved.isEmpty || shortestLimit != nil
         guard facts.revision != saving.durableRevision || hasTimers else { return nil }
         return stateForDisk(now: timestamp.sinceBoot, margin: .zero, timers: running)
     }
@@ -97,9 +97,9 @@ extension RuleEngine {
     package func nextDelivery(for notifier: DutyID, at timestamp: Timestamp) -> Delivery? {
         guard !exchange.isWaiting, !facts.index.pending.isEmpty else { return nil }
         let time = siteTime(timestamp)
-        let isolation: Isolation = isolationDetector.isolation(at: timestamp.sinceBoot)
+        let isolation = isolationDetector.isolation(at: timestamp.sinceBoot)
         // A further attempt would succeed just when the cable is back, and the message is no longer true.
-        let holdsFaults: Bool =
+        let holdsFaults =
             !isolation.isInTouch && LastNotifications.hasFailedToReport(isolation, to: notifier, facts.index)
         let queue = NotificationQueue(
             notifier, rules: rules, index: facts.index, siteTime: time, recovering: faults.recoveries[notifier] ?? [:],
@@ -107,7 +107,7 @@ extension RuleEngine {
         ) {
             facts.age(of: $0, run: run, siteTime: time, now: timestamp.sinceBoot)
         }
-        var delivery: Delivery? = queue.next
+        var delivery = queue.next
         delivery?.needsQuickRetry = isolation.isInTouch && queue.hasRecentAlarm
         return delivery
     }
@@ -140,7 +140,7 @@ extension RuleEngine {
     /// they do not count.
     package var hasFaultInSite: Bool {
         guard rules.isSite else { return false }
-        let isRecorded: Bool = facts.index.faults.contains { entry, fault in
+        let isRecorded = facts.index.faults.contains { entry, fault in
             entry.author == name ? fault.kind.severity > .warning : relays.presentPeers.contains(entry.author)
         }
         return isRecorded || facts.index.notifiedFaults.contains { $0.content.fault.failure?.kind == .unanswered }
@@ -180,14 +180,14 @@ extension RuleEngine {
 
     /// Returns what switches the relay off when no gateway is left; `nil` if nothing is known to.
     package func timer(of device: String, on gateway: String) -> RelayTimer? {
-        let known: ManagedRelay? = relays.all.first { $0.relay.device == device }
+        let known = relays.all.first { $0.relay.device == device }
         guard let known, known.relay.isShared || gateway == name else { return nil }
-        if let length: Duration = known.relay.protections.deadManTimer { return .length(length) }
-        let timer: DefaultTimer = known.protection.defaultTimer
-        let hasRule: Bool =
+        if let length = known.relay.protections.deadManTimer { return .length(length) }
+        let timer = known.protection.defaultTimer
+        let hasRule =
             rules.controls.contains { $0.devices.contains(device) }
             || rules.alarms.contains { $0.rule.command == [device, "on"] }
-        guard let length: Duration = known.relay.defaultTimer, hasRule || timer.isWanted else { return nil }
+        guard let length = known.relay.defaultTimer, hasRule || timer.isWanted else { return nil }
         return timer.hasOwnTimer ? .own : timer.isSupported ? .length(length) : .unsupported
     }
 

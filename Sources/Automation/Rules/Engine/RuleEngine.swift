@@ -76,7 +76,7 @@ package struct RuleEngine: Sendable {
             facts.merge(state.facts)
             facts.merge((try? EntryAge.list(from: &reader)) ?? [], now: .zero)
         }
-        let restored: SavedTimers? = state == nil ? nil : try? SavedTimers(from: &reader)
+        let restored = state == nil ? nil : try? SavedTimers(from: &reader)
         timers = (restored ?? SavedTimers(), nil)
         alarms = AlarmMachine(hasFacts: state != nil, timers: timers.saved)
         values.silences = DeviceSilences(restoring: timers.saved.devices)
@@ -87,11 +87,11 @@ package struct RuleEngine: Sendable {
     package mutating func step(_ event: Event, duties: DutyMachine, at timestamp: Timestamp) -> [Directive] {
         let now = timestamp.sinceBoot
         exchange.setPeers(duties.presentPeers, now: now)
-        let change: IsolationDetector.Change = isolationDetector.advance(
+        let change = isolationDetector.advance(
             to: now, duties, hasCommonSeries: rules.isSite || rules.sharesBroker,
             hasInformedPeer: exchange.hasInformedPeer)
         startedAt = startedAt ?? now
-        if let suspendedAt: Duration = change.suspendedAt {
+        if let suspendedAt = change.suspendedAt {
             resume(suspendedAt: suspendedAt, hasPeers: !duties.presentPeers.isEmpty, now: now)
         }
         let before = (all: facts.revision, own: facts.ownRevision, totals: derivation.revision)
@@ -148,9 +148,9 @@ package struct RuleEngine: Sendable {
 
     /// The earliest time at which something can change without an event; `nil` for never.
     private func deadline(after step: Step) -> Duration? {
-        let hasLostPeers: Bool = step.duties.presentPeers.isEmpty && !step.duties.knownPeers.isEmpty && !rules.isIdle
-        let waitsForPeers: Bool = hasLostPeers || !step.isInformed || exchange.isThrottled(now: step.now)
-        let waitsForDisk: Bool = saving.durableRevision != facts.revision
+        let hasLostPeers = step.duties.presentPeers.isEmpty && !step.duties.knownPeers.isEmpty && !rules.isIdle
+        let waitsForPeers = hasLostPeers || !step.isInformed || exchange.isThrottled(now: step.now)
+        let waitsForDisk = saving.durableRevision != facts.revision
         // These states have many timers, and are not worth a deadline for each.
         if waitsForPeers || waitsForDisk || facts.index.hasTimedEntries || observer.hasOpenBurst { return step.now }
         return alarms.deadline.orEarlier(derivation.deadline).orEarlier(relays.deadline(values, step))
@@ -240,18 +240,18 @@ package struct RuleEngine: Sendable {
     func runningTimers(isFinal: Bool, _ index: FactIndex, _ isolation: Isolation, at timestamp: Timestamp)
         -> SavedTimers
     {
-        var running: SavedTimers = alarms.timers(of: name, isFinal: isFinal, values, index, isolation, at: timestamp)
+        var running = alarms.timers(of: name, isFinal: isFinal, values, index, isolation, at: timestamp)
         running.devices = values.silences.saved(isFinal: isFinal)
         return running
     }
 
     /// Takes the timers of the alarms for the next save, if they have changed enough.
     private mutating func takeTimers(_ step: Step) {
-        let running: SavedTimers = runningTimers(isFinal: false, step.index, step.isolation, at: step.timestamp)
+        let running = runningTimers(isFinal: false, step.index, step.isolation, at: step.timestamp)
         guard !running.isSame(as: timers.saved) else { return }
-        let length: Duration? = running.shortestLength.orEarlier(timers.saved.shortestLength)
-        let pause: Duration = length.map { $0 / SavedTimers.savesPerLength } ?? SaveMachine.longestPause(limit: nil)
-        if let takenAt: Duration = timers.takenAt, step.now - takenAt < pause { return }
+        let length = running.shortestLength.orEarlier(timers.saved.shortestLength)
+        let pause = length.map { $0 / SavedTimers.savesPerLength } ?? SaveMachine.longestPause(limit: nil)
+        if let takenAt = timers.takenAt, step.now - takenAt < pause { return }
         timers = (running, step.now)
         hasNewTimers = true
     }
@@ -319,7 +319,7 @@ package struct RuleEngine: Sendable {
     /// The shortest of the limits that are running out; `nil` if there is none.
     var shortestLimit: Duration? {
         let index = facts.index
-        let runs: [Duration] = index.phases.compactMap { rules.limit(of: $0.content) }
+        let runs = index.phases.compactMap { rules.limit(of: $0.content) }
         return (runs + index.overrides.map(\.content.length) + index.silences.map(\.content.length)).min()
     }
 

@@ -55,7 +55,7 @@ struct Step {
     /// Gives an entry another content. It keeps its age, and an alarm keeps its marks.
     @discardableResult
     mutating func replace(_ old: FactSet.Entry, with content: FactSet.Content) -> FactSet.EntryID {
-        let id: FactSet.EntryID = facts.set.nextID(origin: run)
+        let id = facts.set.nextID(origin: run)
         let entry = FactSet.Entry(
             id: id, author: name, time: old.time, isTimeTrusted: old.isTimeTrusted, content: content)
         facts.replace(old.id, with: entry, arrivedAt: now - age(of: old))
@@ -98,7 +98,7 @@ struct Step {
 
     /// Decides whether the board is cut off. See ``IsolationDetector/updateVerdict(now:hasLostNetwork:)``.
     mutating func updateIsolationVerdict(hasLostNetwork: (Duration) -> Bool) {
-        let change: IsolationDetector.Change = isolationDetector.updateVerdict(now: now, hasLostNetwork: hasLostNetwork)
+        let change = isolationDetector.updateVerdict(now: now, hasLostNetwork: hasLostNetwork)
         isolation = isolationDetector.isolation(at: now)
         if change.hasIsolationEnded { ProvisionalEntries.withdrawFaults(&self) }
     }

@@ -55,7 +55,7 @@ struct FactReplica: Sendable {
         let limited: [EntryAge] = (runs + index.overrides.map(\.entry) + index.silences.map(\.entry)).map {
             EntryAge(id: $0.id, age: watchedAge(of: $0.id, now: now) + margin)
         }
-        let rests: [EntryAge] = index.phases.filter { $0.content.state == .resting }.map {
+        let rests = index.phases.filter { $0.content.state == .resting }.map {
             EntryAge(id: $0.entry.id, age: watchedAge(of: $0.entry.id, now: now))
         }
         return Array((limited + rests).prefix(EntryAge.limit))
@@ -103,7 +103,7 @@ struct FactReplica: Sendable {
 
     mutating func commit() {
         guard !isCommitted else { return }
-        var isIndexed: Bool = endedAlarms.isEmpty && removed.count <= Self.fewRemovals
+        var isIndexed = endedAlarms.isEmpty && removed.count <= Self.fewRemovals
         if isIndexed {
             for entry in removed.compactMap(set.entry) {
                 isIndexed = index.remove(entry) && isIndexed
@@ -113,7 +113,7 @@ struct FactReplica: Sendable {
         } else {
             var gone: [FactSet.EntryID] = []
             set.remove { [removed, endedAlarms] entry in
-                let end: FactSet.EntryID? = entry.content.alarmKey.flatMap { endedAlarms[$0] }
+                let end = entry.content.alarmKey.flatMap { endedAlarms[$0] }
                 guard removed.contains(entry.id) || end.map({ entry.id < $0 }) == true else { return false }
                 gone.append(entry.id)
                 return true

@@ -14,7 +14,7 @@ extension Fault {
         guard let failure else { return gateway }
         let times = [failure.initialDuration, failure.reportTime].map { String(max(0, $0.nanoseconds / 1_000_000)) }
         let names: [String] = [gateway ?? "", failure.kind.rawValue, failure.name, failure.board ?? ""]
-        var flags: Int = 0
+        var flags = 0
         if failure.isInOutage { flags |= Self.outageFlag }
         if failure.isEstimate { flags |= Self.estimateFlag }
         return (names + times + [String(flags)]).joined(separator: "\n")
@@ -30,7 +30,7 @@ extension Fault {
             self.init(kind: kind, subject: subject, gateway: storedPlace, sentence: sentence)
             return
         }
-        let flags: Int = Int(lines[6]) ?? 0
+        let flags = Int(lines[6]) ?? 0
         let failure = EquipmentFailure(
             kind: failureKind, name: lines[2], board: lines[3].isEmpty ? nil : lines[3], initialDuration: times[0],
             reportTime: times[1], isInOutage: flags & Self.outageFlag != 0, isEstimate: flags & Self.estimateFlag != 0)

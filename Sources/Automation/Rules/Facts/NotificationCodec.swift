@@ -13,7 +13,7 @@ private struct MemberReader {
     mutating func flag(_ name: String) -> Bool { string(name) != nil }
 
     mutating func value<Parsed>(_ name: String, _ parse: (String) -> Parsed?) -> Parsed? {
-        guard let parsed: Parsed = rest[name].flatMap(parse) else { return nil }
+        guard let parsed = rest[name].flatMap(parse) else { return nil }
         rest[name] = nil
         return parsed
     }
@@ -45,7 +45,7 @@ extension NotificationMessage {
         if !alarm.isEmpty { members["alarm"] = alarm }
         if !text.isEmpty { members["text"] = text }
         // Receivers always get `series`. The record of a sent message has neither that nor a text.
-        let isWhole: Bool = !alarm.isEmpty && !text.isEmpty
+        let isWhole = !alarm.isEmpty && !text.isEmpty
         if isWhole || !series.isEmpty { members["series"] = series }
         members.add("state", state?.rawValue)
         members.add("severity", severity?.rawValue)
@@ -169,7 +169,7 @@ extension UnconfirmedMessage {
     /// Returns `nil` for any other record.
     fileprivate init?(_ stored: StoredNotification) {
         var reader = MemberReader(rest: stored.members)
-        guard let signatures: String = reader.string("signatures") else { return nil }
+        guard let signatures = reader.string("signatures") else { return nil }
         let members = reader.rest.filter { $0.key.hasPrefix(Self.prefix) }.map {
             (String($0.key.dropFirst()), $0.value)
         }

@@ -22,7 +22,7 @@ struct RelayNames: Sendable {
         }
         var known: [String: RelayRecord] = [:]
         for (_, record) in records {
-            guard let other: RelayRecord = known.updateValue(record, forKey: record.detail),
+            guard let other = known.updateValue(record, forKey: record.detail),
                 other.device != record.device || (other.board == nil) != (record.board == nil)
             else { continue }
             changed.formUnion([other.device, record.device])
@@ -49,7 +49,7 @@ struct RelayNames: Sendable {
 
     /// Returns `true` if the board of a relay has since recorded it as one that several gateways reach.
     private func hasBecomeShared(_ record: RelayRecord) -> Bool {
-        let newest: Record? = records.last { $0.entry.author == record.board && $0.content.detail == record.detail }
+        let newest = records.last { $0.entry.author == record.board && $0.content.detail == record.detail }
         return newest.map { $0.content.board == nil } ?? false
     }
 
@@ -96,8 +96,8 @@ extension FactSet.Content {
     /// - Parameter rename: Gets each relay that it names, and the board if it names one too. It may change both.
     fileprivate func renaming(_ rename: (inout String, inout String?) -> Void) -> Self {
         func name(_ device: String, _ board: String?) -> String {
-            var device: String = device
-            var board: String? = board
+            var device = device
+            var board = board
             rename(&device, &board)
             return device
         }

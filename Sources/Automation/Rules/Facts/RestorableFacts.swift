@@ -9,19 +9,19 @@ extension RuleEngine {
     /// - Parameter run: Random.
     package static func restorablePart(of saved: [UInt8], run: UInt64) -> [UInt8]? {
         var reader = ByteReader(saved)
-        guard let entries: [FactSet.Entry] = try? SavedRules(from: &reader).facts.entries else { return nil }
-        let ages: [EntryAge] = (try? EntryAge.list(from: &reader)) ?? []
+        guard let entries = try? SavedRules(from: &reader).facts.entries else { return nil }
+        let ages = (try? EntryAge.list(from: &reader)) ?? []
         var kept = SavedRules()
         var keptAges: [EntryAge] = []
         for entry in entries where entry.content.isRestorable {
-            let id: FactSet.EntryID = kept.facts.nextID(origin: run)
+            let id = kept.facts.nextID(origin: run)
             kept.facts.add(
                 FactSet.Entry(
                     id: id, author: entry.author, time: entry.time, isTimeTrusted: entry.isTimeTrusted,
                     content: entry.content))
             keptAges += ages.filter { $0.id == entry.id }.map { EntryAge(id: id, age: $0.age) }
         }
-        var bytes: [UInt8] = kept.encoded
+        var bytes = kept.encoded
         bytes.append(ages: keptAges)
         return bytes
     }

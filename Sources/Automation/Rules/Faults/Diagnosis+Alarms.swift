@@ -6,7 +6,7 @@ extension Diagnosis {
     /// Returns a problem for each of these alarms that is blind.
     func blindAlarms(among armed: [AlarmRule]) -> [RuleProblem] {
         guard !armed.isEmpty else { return [] }
-        let lost: [CurrentValues.Entry] = lostEntries
+        let lost = lostEntries
         return armed.compactMap { rule in
             failures(blinding: rule, among: lost).first.map { RuleProblem(rule.name, .alarmLacksSensor($0)) }
         }
@@ -16,15 +16,15 @@ extension Diagnosis {
     /// state. Other rules can use those, so the sensor has not failed.
     func alarmsWithoutNumbers(among armed: [AlarmRule]) -> [RuleProblem] {
         guard !armed.isEmpty else { return [] }
-        let namesStates: Bool = armed.contains { $0.state != nil }
-        let words: [Observation] = values.all { $0.health.loss == nil && (namesStates || $0.current?.number == nil) }
+        let namesStates = armed.contains { $0.state != nil }
+        let words = values.all { $0.health.loss == nil && (namesStates || $0.current?.number == nil) }
             .compactMap(\.current)
         return armed.compactMap { rule -> RuleProblem? in
-            let unusable: [Series] = words.filter {
+            let unusable = words.filter {
                 watches(rule, $0.source) && rule.number(of: $0.value, states: values.states(of: $0.source)) == nil
             }.map(\.series)
-            guard let first: Series = unusable.first else { return nil }
-            let hasOtherSeries: Bool = values.hasValues { rule.matches($0) && !unusable.contains($0) }
+            guard let first = unusable.first else { return nil }
+            let hasOtherSeries = values.hasValues { rule.matches($0) && !unusable.contains($0) }
             guard !hasOtherSeries else { return nil }
             let problem: InputProblem? = rule.state.map { .unknownState(series: first.description, name: $0) }
             return RuleProblem(
@@ -35,9 +35,9 @@ extension Diagnosis {
     /// Returns the series that have been quiet for too long for an alarm, and whose ``Rhythm`` only their stored
     /// readings can show.
     func quietSeries(among armed: [AlarmRule]) -> [SiteSeries] {
-        guard let shortestAge: Duration = armed.filter(\.expectsSigns).map(\.maximumAge).min() else { return [] }
+        guard let shortestAge = armed.filter(\.expectsSigns).map(\.maximumAge).min() else { return [] }
         return values.all { $0.health.needsStoredRhythm(after: shortestAge, now: now) }.compactMap { entry in
-            guard let source: SiteSeries = entry.newest?.source else { return nil }
+            guard let source = entry.newest?.source else { return nil }
             return armed.contains { watches($0, source) && mayEstimate(entry, for: $0) } ? source : nil
         }
     }
@@ -54,13 +54,13 @@ extension Diagnosis {
     func failures(blinding rule: AlarmRule, among lost: [CurrentValues.Entry]) -> [EquipmentFailure] {
         lost.flatMap { entry -> [EquipmentFailure] in
             guard let source = entry.newest?.source, watches(rule, source) else { return [] }
-            let hasFailed: Bool = hasFailed(entry, of: source, for: rule)
-            let isSilent: Bool = rule.expectsSigns && values.silences.isSilent(source, underPattern: rule.hasPattern)
+            let hasFailed = hasFailed(entry, of: source, for: rule)
+            let isSilent = rule.expectsSigns && values.silences.isSilent(source, underPattern: rule.hasPattern)
             guard hasFailed || isSilent else { return [] }
             // A wide pattern may include texts beside the numbers that it is meant for.
             if entry.health.hasOnlyTexts, values.hasValues(where: rule.matches) { return [] }
             return failures(of: (source.series.description, rule.maximumAge), in: [entry]).map { found in
-                var failure: EquipmentFailure = found
+                var failure = found
                 failure.isEstimate = entry.health.loss == nil || !hasFailed
                 if !hasFailed { failure.initialDuration = max(failure.initialDuration, RuleTiming.longestSilence) }
                 return failure
@@ -71,26 +71,26 @@ extension Diagnosis {
     /// Returns `true` if the alarm needs values of this series. An alarm on the known share or only on silence reports
     /// a failed sensor itself.
     func watches(_ rule: AlarmRule, _ source: SiteSeries) -> Bool {
-        let needsValues: Bool = rule.hasThreshold && rule.aggregate != .known
+        let needsValues = rule.hasThreshold && rule.aggregate != .known
         guard needsValues, rule.matches(source.series), rules.exists(source) else { return false }
         return rule.namesRelaySeries || relay(withSeries: source.series.description) == nil
     }
 
     private func hasFailed(_ entry: CurrentValues.Entry, of source: SiteSeries, for rule: AlarmRule) -> Bool {
-        guard let loss: SeriesHealth.Loss = entry.health.loss else {
+        guard let loss = entry.health.loss else {
             return entry.health.hasStopped(forAtLeast: rule.maximumAge, now: now) && mayEstimate(entry, for: rule)
         }
-        let isAsleep: Bool = loss.rejectedAt == nil && rules.traits(of: source).habit == .sleeps
+        let isAsleep = loss.rejectedAt == nil && rules.traits(of: source).habit == .sleeps
         return !isAsleep && entry.health.isLossLasting(maximumAge: rule.maximumAge, now: now)
     }
 
     /// Returns `true` if nothing is declared about the pauses of the series, so that its ``Rhythm`` may report it.
     private func mayEstimate(_ entry: CurrentValues.Entry, for rule: AlarmRule) -> Bool {
-        guard rule.expectsSigns, let last: Observation = entry.newest else { return false }
+        guard rule.expectsSigns, let last = entry.newest else { return false }
         guard rules.traits(of: last.source).habit == nil else { return false }
         // A battery level comes along with every change of another value, so its repetition proves no timer. An
         // alarm that names one series may watch the monitor of a battery bank, though.
-        let isNamed: Bool = rule.series.pattern == last.series.description
+        let isNamed = rule.series.pattern == last.series.description
         guard isNamed || rules.meaning(of: last.source).role != .diagnostic else { return false }
         // A later value of the device that also fits the pattern may be the same probe under a new name.
         return !values.entries(of: last.series.device, on: last.source.board).compactMap(\.newest).contains {

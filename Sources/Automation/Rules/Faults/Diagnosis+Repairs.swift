@@ -8,8 +8,8 @@ extension Diagnosis {
     /// - Parameter age: The age of the failure's entry. It must not be too large, whatever the wall clocks say.
     func isRepaired(_ failure: EquipmentFailure, age: Duration) -> Bool {
         // Gateways differ a little in the beginning of a failure, so evidence must be from after its middle.
-        let middle: Duration = now - age - failure.initialDuration / 2
-        let answers: RelayAnswers? = relay(named: failure.name)?.knowledge.answers
+        let middle = now - age - failure.initialDuration / 2
+        let answers = relay(named: failure.name)?.knowledge.answers
         let lastSuccess: Duration? =
             switch failure.kind {
             case .silent: [lastUsableValue(after: failure), lastSign(after: failure)].compactMap(\.self).max()
@@ -27,7 +27,7 @@ extension Diagnosis {
     private func lastUsableValue(after failure: EquipmentFailure) -> Duration? {
         let entries = values[failure.name].filter { failure.board == nil || $0.newest?.source.board == failure.board }
         return entries.map(\.health).filter { health in
-            let isCalm: Bool = health.loss == nil && !health.isErratic(now: now)
+            let isCalm = health.loss == nil && !health.isErratic(now: now)
             return failure.kind != .erratic || isCalm
         }.compactMap(\.usableAt).max()
     }
@@ -53,13 +53,13 @@ extension Diagnosis {
     /// Returns `true` if a rule of this gateway still depends on the fault's equipment, so that its repair would be
     /// noticed here.
     func isWatched(_ fault: Fault) -> Bool {
-        guard let failure: EquipmentFailure = fault.failure, !fault.isCutOff, [nil, gateway].contains(fault.gateway)
+        guard let failure = fault.failure, !fault.isCutOff, [nil, gateway].contains(fault.gateway)
         else { return false }
         return failure.isOfSensor ? isSensorWatched(failure, for: fault) : isRelayWatched(failure)
     }
 
     private func isRelayWatched(_ failure: EquipmentFailure) -> Bool {
-        guard let managed: ManagedRelay = relay(named: failure.name), [nil, gateway].contains(failure.board) else {
+        guard let managed = relay(named: failure.name), [nil, gateway].contains(failure.board) else {
             return false
         }
         return managed.obstacle != nil || !rules.dependents(on: DeviceID(failure.name), series: []).isEmpty
@@ -67,10 +67,10 @@ extension Diagnosis {
 
     private func isSensorWatched(_ failure: EquipmentFailure, for fault: Fault) -> Bool {
         guard let source = SiteSeries(description: failure.name, board: failure.board) else { return false }
-        var inputs: [String] = needs(of: fault).map(\.series)
-        if let rule: AlarmRule = alarm(of: fault) {
+        var inputs = needs(of: fault).map(\.series)
+        if let rule = alarm(of: fault) {
             if watches(rule, source) { return true }
-            let results: [Series] = rules.derived.map { Series(device: .derived, metric: $0.rule.name) }
+            let results = rules.derived.map { Series(device: .derived, metric: $0.rule.name) }
             inputs += results.filter(rule.matches).map(\.description)
         }
         for _ in 0...Self.depthLimit {

@@ -12,7 +12,7 @@ extension Diagnosis {
 
         /// The sentence about the cause. A stuck relay keeps its own, which has the wanted state and its answer.
         var sentence: String {
-            let isStuckRelay: Bool = cause.kind == .relayNotFollowing && cause.failure?.isAbsence != true
+            let isStuckRelay = cause.kind == .relayNotFollowing && cause.failure?.isAbsence != true
             return isStuckRelay && incidents.count == 1 ? cause.sentence : FaultText.joined(incidents.map(\.headline))
         }
     }
@@ -20,34 +20,34 @@ extension Diagnosis {
     /// Gives the conditions of a status their causes, as notifications would. Within each severity, causes come first.
     package func explained(_ conditions: [Condition], wall: UnixTime) -> [Condition] {
         guard !conditions.isEmpty else { return [] }
-        let groups: [Group] = groups(among: conditions, wall: wall)
-        var explained: [Condition] = conditions
+        let groups = groups(among: conditions, wall: wall)
+        var explained = conditions
         for group in groups.reversed() {
-            let sentence: String = group.sentence
+            let sentence = group.sentence
             for place in group.places { explained[place].cause = sentence }
-            if let remedy: String = group.cause.failure?.remedy { explained[group.places[0]].remedy = remedy }
+            if let remedy = group.cause.failure?.remedy { explained[group.places[0]].remedy = remedy }
         }
-        let order: [Int] = (groups.flatMap(\.places) + conditions.indices).distinct
+        let order = (groups.flatMap(\.places) + conditions.indices).distinct
         return order.map { explained[$0] }.sorted { $0.severity > $1.severity }
     }
 
     /// Returns the groups that say more than a condition alone: those with several conditions, or with equipment.
     private func groups(among conditions: [Condition], wall: UnixTime) -> [Group] {
-        let faults: [Fault] = conditions.map {
+        let faults = conditions.map {
             Fault(kind: ConditionKind(code: $0.code), subject: $0.subject, gateway: $0.peer, sentence: $0.text)
         }
-        let symptoms: [Symptom] = zip(conditions, faults).flatMap { condition, fault in
+        let symptoms = zip(conditions, faults).flatMap { condition, fault in
             let age: Duration = .milliseconds(wall.rawValue &- (condition.since ?? wall).rawValue)
             return traced(fault).map { Symptom(fault: $0, lasted: $0.failure?.initialDuration ?? age) }
         }
         var groups: [Group] = []
         for incident in Incident.all(among: symptoms, rules) {
-            let places: [Int] = incident.symptoms.flatMap { symptom in
-                var untraced: Fault = symptom.fault
+            let places = incident.symptoms.flatMap { symptom in
+                var untraced = symptom.fault
                 untraced.failure = nil
                 return faults.indices.filter { faults[$0] == untraced }
             }
-            if let index: Int = groups.firstIndex(where: { $0.places.contains(where: places.contains) }) {
+            if let index = groups.firstIndex(where: { $0.places.contains(where: places.contains) }) {
                 groups[index].incidents.append(incident)
                 groups[index].places += places
             } else if places.count > 1 || incident.cause.fault.failure != nil {

@@ -27,8 +27,8 @@ package struct Diagnosis: Sendable {
 
     /// Returns one copy of the fault for each failure behind it, or the fault itself if no equipment is to blame.
     func traced(_ fault: Fault) -> [Fault] {
-        let copies: [Fault] = failures(behind: fault).map { failure in
-            var copy: Fault = fault
+        let copies = failures(behind: fault).map { failure in
+            var copy = fault
             copy.failure = failure
             return copy
         }
@@ -37,11 +37,11 @@ package struct Diagnosis: Sendable {
 
     private func failures(behind fault: Fault) -> [EquipmentFailure] {
         var found: [EquipmentFailure] = []
-        if fault.kind == .relayNotFollowing, let relay: ManagedRelay = relay(named: fault.subject) {
+        if fault.kind == .relayNotFollowing, let relay = relay(named: fault.subject) {
             found = failures(stopping: relay)
         }
         for need in needs(of: fault) { found += failures(of: need) }
-        if let rule: AlarmRule = alarm(of: fault) { found += failures(blinding: rule, among: lostEntries) }
+        if let rule = alarm(of: fault) { found += failures(blinding: rule, among: lostEntries) }
         return Array(found.distinct(by: \.name).prefix(Self.failureLimit))
     }
 
@@ -50,17 +50,17 @@ package struct Diagnosis: Sendable {
     /// Returns the series that the rule of a fault names. The series that an alarm's pattern matches are not among
     /// them.
     func needs(of fault: Fault) -> [Need] {
-        let protections: Protections = relay(named: fault.subject)?.relay.protections ?? Protections()
+        let protections = relay(named: fault.subject)?.relay.protections ?? Protections()
         switch fault.kind {
         case .controlUnable:
             return rules.controls.filter { $0.name == fault.subject }.compactMap { rule in
                 rule.series.map { need($0, of: rule) }
             }
         case .alarmUnable:
-            guard let rule: AlarmRule = alarm(of: fault) else { return [] }
+            guard let rule = alarm(of: fault) else { return [] }
             return rule.when.map { need($0.series, of: rule) }
         case .inputMissing:
-            guard let rule: DerivedSeries = derivedRule(of: "\(DeviceID.derived)/\(fault.subject)") else { return [] }
+            guard let rule = derivedRule(of: "\(DeviceID.derived)/\(fault.subject)") else { return [] }
             return rule.inputs.map { need($0, of: rule) }
         case .requirementUnknown: return protections.requirements.map { need($0.series, of: protections) }
         case .relayUnproven: return protections.proof.map { need($0.series, of: protections) }
@@ -77,21 +77,21 @@ package struct Diagnosis: Sendable {
     ///
     /// - Parameter entries: The entries that count; `nil` for those of all boards that have the series.
     func failures(of need: Need, in entries: [CurrentValues.Entry]? = nil, depth: Int = 0) -> [EquipmentFailure] {
-        if let relay: ManagedRelay = relay(withSeries: need.series) { return [absence(of: relay)].compactMap(\.self) }
-        let entries: [CurrentValues.Entry] = entries ?? values[need.series]
+        if let relay = relay(withSeries: need.series) { return [absence(of: relay)].compactMap(\.self) }
+        let entries = entries ?? values[need.series]
         guard entries.allSatisfy({ lacksValue($0, maximumAge: need.maximumAge) }) else { return [] }
-        if let rule: DerivedSeries = derivedRule(of: need.series), depth < Self.depthLimit {
+        if let rule = derivedRule(of: need.series), depth < Self.depthLimit {
             return rule.inputs.map { self.need($0, of: rule) }.flatMap { input in
                 // A result is renewed while its inputs are current, unless the owner asks for more.
-                let isStricter: Bool = need.maximumAge < rule.maximumAge
+                let isStricter = need.maximumAge < rule.maximumAge
                 return failures(of: (input.series, isStricter ? need.maximumAge : input.maximumAge), depth: depth + 1)
             }
         }
-        let health: SeriesHealth? = entries.first?.health
-        let wasHeardSinceStart: Bool = health?.usableAt != nil || health?.loss != nil
+        let health = entries.first?.health
+        let wasHeardSinceStart = health?.usableAt != nil || health?.loss != nil
         if wasHeardSinceStart { return [sensorFailure(need, entries.first)] }
         // Nothing follows from the time before the start, except what was known then.
-        if var known: EquipmentFailure = knownFailures.first(where: { $0.name == need.series }) {
+        if var known = knownFailures.first(where: { $0.name == need.series }) {
             known.initialDuration += now - startedAt
             return [known]
         }
@@ -99,15 +99,15 @@ package struct Diagnosis: Sendable {
     }
 
     private func lacksValue(_ entry: CurrentValues.Entry, maximumAge: Duration) -> Bool {
-        let isOutOfHearing: Bool = isolation.hearsNothing && entry.newest?.source.board != gateway
+        let isOutOfHearing = isolation.hearsNothing && entry.newest?.source.board != gateway
         guard !isOutOfHearing, entry.health.loss == nil, let usableAt = entry.health.usableAt else { return true }
         return now - usableAt > maximumAge
     }
 
     private func sensorFailure(_ need: Need, _ entry: CurrentValues.Entry?) -> EquipmentFailure {
-        let health: SeriesHealth = entry?.health ?? SeriesHealth()
-        let since: Duration = health.loss?.since ?? health.usableAt ?? startedAt
-        let board: String? = entry?.newest?.source.board
+        let health = entry?.health ?? SeriesHealth()
+        let since = health.loss?.since ?? health.usableAt ?? startedAt
+        let board = entry?.newest?.source.board
         guard health.loss?.rejectedAt != nil else {
             return EquipmentFailure(
                 kind: .silent, name: need.series, board: board, initialDuration: now - since,
@@ -122,7 +122,7 @@ package struct Diagnosis: Sendable {
 
     /// Returns the failure of a relay that does not follow, or else the absent relays that are interlocked with it.
     private func failures(stopping managed: ManagedRelay) -> [EquipmentFailure] {
-        if let absence: EquipmentFailure = absence(of: managed) { return [absence] }
+        if let absence = absence(of: managed) { return [absence] }
         if let (isOn, since) = managed.drive.refusedLevel(managed.knowledge) {
             return [relayFailure(isOn ? .stuckOff : .stuckOn, of: managed.relay, since: since)]
         }
@@ -131,14 +131,14 @@ package struct Diagnosis: Sendable {
 
     /// Returns the failure of a relay that has owed a report for longer than its timeout.
     private func absence(of managed: ManagedRelay) -> EquipmentFailure? {
-        guard let since: Duration = managed.knowledge.answers.awaitedSince, now - since > managed.relay.timeout else {
+        guard let since = managed.knowledge.answers.awaitedSince, now - since > managed.relay.timeout else {
             return nil
         }
         return relayFailure(.unanswered, of: managed.relay, since: since)
     }
 
     private func relayFailure(_ kind: EquipmentFailure.Kind, of relay: Relay, since: Duration) -> EquipmentFailure {
-        let isOfBoard: Bool = rules.isSite && !relay.isShared
+        let isOfBoard = rules.isSite && !relay.isShared
         return EquipmentFailure(
             kind: kind, name: relay.device, board: isOfBoard ? gateway : nil, initialDuration: now - since)
     }
@@ -149,7 +149,7 @@ package struct Diagnosis: Sendable {
 
     /// Returns the relay whose ``RelaySeries`` this is; `nil` for any other series.
     func relay(withSeries series: String) -> ManagedRelay? {
-        let suffix: String = "/" + RelaySeries.metric
+        let suffix = "/" + RelaySeries.metric
         return series.hasSuffix(suffix) ? relay(named: String(series.dropLast(suffix.count))) : nil
     }
 

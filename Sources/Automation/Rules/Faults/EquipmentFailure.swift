@@ -42,7 +42,7 @@ struct EquipmentFailure: Hashable, Sendable {
 
     /// The name of the device, without the metric of a sensor.
     var device: String {
-        guard isOfSensor, let slash: String.Index = name.lastIndex(of: "/") else { return name }
+        guard isOfSensor, let slash = name.lastIndex(of: "/") else { return name }
         return String(name[..<slash])
     }
 }

@@ -67,8 +67,8 @@ struct Fault: Hashable, Sendable {
     /// Returns the relay that the fault concerns, if several gateways can switch that; otherwise `nil`.
     static func sharedRelay(kind: ConditionKind, subject: String, _ rules: RuleSet) -> Relay? {
         guard kind.faultScope == .relay else { return nil }
-        let isOfControl: Bool = kind == .controlUnable || kind == .controlOverrun
-        let device: String? = isOfControl ? rules.controls.first { $0.name == subject }?.devices.first : subject
+        let isOfControl = kind == .controlUnable || kind == .controlOverrun
+        let device = isOfControl ? rules.controls.first { $0.name == subject }?.devices.first : subject
         return rules.relays.first { $0.device == device && $0.isShared }
     }
 
@@ -86,12 +86,12 @@ extension Fault {
     ///
     /// - Parameter text: The sentence that the status has.
     init?(_ kind: ConditionKind, subject: String, text: @autoclosure () -> String, _ step: Step) {
-        guard let scope: ConditionKind.FaultScope = kind.faultScope else { return nil }
+        guard let scope = kind.faultScope else { return nil }
         // Controls and alarms report their sensors themselves. Only a total would miss its energy unnoticed.
         if kind == .deviceUnreadable, step.rules.energyInputs(of: subject).isEmpty { return nil }
-        let isOfSharedRelay: Bool = Self.sharedRelay(kind: kind, subject: subject, step.rules) != nil
-        let hasOtherGateways: Bool = step.rules.siteName != nil || !step.duties.knownPeers.isEmpty
-        let finder: String? = hasOtherGateways && !isOfSharedRelay ? step.name : nil
+        let isOfSharedRelay = Self.sharedRelay(kind: kind, subject: subject, step.rules) != nil
+        let hasOtherGateways = step.rules.siteName != nil || !step.duties.knownPeers.isEmpty
+        let finder = hasOtherGateways && !isOfSharedRelay ? step.name : nil
         self.init(
             kind: kind, subject: subject, gateway: isOfSharedRelay || scope == .site ? nil : step.name,
             sentence: FaultText.sentence(of: kind, subject: subject, text: text(), foundOn: finder))

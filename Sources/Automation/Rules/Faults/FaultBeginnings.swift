@@ -16,13 +16,13 @@ struct FaultBeginnings {
 
     /// - Parameter current: The faults that gateways have at present.
     func announce(_ current: [FactIndex.Item<Fault>], _ step: inout Step) {
-        guard let delay: Duration = notifier.faultDelay else { return }
-        let candidates: [Candidate] = candidates(among: current, step)
+        guard let delay = notifier.faultDelay else { return }
+        let candidates = candidates(among: current, step)
         guard !candidates.isEmpty else { return }
-        let notified: [Symptom] = NotifiedIncident.all(of: notifier, step).flatMap(\.members).map(\.symptom)
+        let notified = NotifiedIncident.all(of: notifier, step).flatMap(\.members).map(\.symptom)
         var news: [Candidate] = []
         for candidate in candidates {
-            if let incident: IncidentID = Self.incident(covering: candidate.symptom, among: notified, step.rules) {
+            if let incident = Self.incident(covering: candidate.symptom, among: notified, step.rules) {
                 addWithoutMessage(candidate.symptom, to: incident, &step)
             } else if candidate.wait <= (mayBeOwnOutage(candidate.symptom.fault, step) ? .zero : delay) {
                 news.append(candidate)
@@ -30,9 +30,9 @@ struct FaultBeginnings {
         }
         step.facts.commit()
         guard news.contains(where: { $0.wait <= .zero }) else { return }
-        let incidents: [Incident] = Incident.all(among: news.map(\.symptom), step.rules)
-        let begun: [Fault] = incidents.flatMap { NotifiedIncident.add($0, for: notifier.duty, &step) }
-        let partners: [Fault] = Self.failedPartners(of: begun, among: notified.map(\.fault), step.rules)
+        let incidents = Incident.all(among: news.map(\.symptom), step.rules)
+        let begun = incidents.flatMap { NotifiedIncident.add($0, for: notifier.duty, &step) }
+        let partners = Self.failedPartners(of: begun, among: notified.map(\.fault), step.rules)
         FaultMessage.sendBeginning(
             of: begun + partners, lasted: incidents.map(\.cause.lasted).max(),
             mayBeIsolated: step.isolation.isCutOff || step.isolation.mayBeIsolated, to: notifier.duty, &step)
@@ -47,12 +47,12 @@ struct FaultBeginnings {
     // MARK: Faults that the notifier should get
 
     private func candidates(among current: [FactIndex.Item<Fault>], _ step: Step) -> [Candidate] {
-        let notified: Set<Fault.ID> = Set(step.index.faults(notifiedTo: notifier.duty).map(\.content.id))
+        let notified = Set(step.index.faults(notifiedTo: notifier.duty).map(\.content.id))
         let unnotified = current.filter { !notified.contains($0.content.id) && !isSuppressed($0.content, step) }
         return unnotified.distinct(by: \.content.id).map { entry, fault in
-            let age: Duration = step.age(of: entry)
+            let age = step.age(of: entry)
             let symptom = Symptom(fault: fault, lasted: age + (fault.failure?.initialDuration ?? .zero))
-            let wait: Duration = notifier.delay(of: fault) - age
+            let wait = notifier.delay(of: fault) - age
             return Candidate(symptom: symptom, wait: max(wait, Self.timeToReport(of: symptom, step) ?? wait))
         }
     }
@@ -61,11 +61,11 @@ struct FaultBeginnings {
     /// began while this gateway could not listen gets its whole `max_age` from then on. One that has had that time
     /// before does not get it again.
     private static func timeToReport(of symptom: Symptom, _ step: Step) -> Duration? {
-        guard let failure: EquipmentFailure = symptom.fault.failure, failure.kind == .silent,
-            let lastDeafAt: Duration = step.isolation.lastDeafAt
+        guard let failure = symptom.fault.failure, failure.kind == .silent,
+            let lastDeafAt = step.isolation.lastDeafAt
         else { return nil }
-        let silentSince: Duration = step.now - symptom.lasted
-        if let listening: ClosedRange<Duration> = step.isolation.earlierListening,
+        let silentSince = step.now - symptom.lasted
+        if let listening = step.isolation.earlierListening,
             max(silentSince, listening.lowerBound) + failure.reportTime <= listening.upperBound
         {
             return nil
@@ -75,9 +75,9 @@ struct FaultBeginnings {
 
     /// Returns `true` if the notifier does not get this fault at present.
     private func isSuppressed(_ fault: Fault, _ step: Step) -> Bool {
-        let isAboutItself: Bool =
+        let isAboutItself =
             fault.isOfKind(.notifierFailing, .notifierBudgetUsed) && fault.subject == notifier.name
-        let isPartOfCutOff: Bool = step.isolation.isCutOff && fault.mayComeFromIsolation
+        let isPartOfCutOff = step.isolation.isCutOff && fault.mayComeFromIsolation
         return isAboutItself || isPartOfCutOff || Self.isSilenced(fault, step.index) || isReportedByAlarm(fault, step)
     }
 
@@ -86,13 +86,13 @@ struct FaultBeginnings {
     private static func isSilenced(_ fault: Fault, _ index: FactIndex) -> Bool {
         if index.isSilenced(fault.kind.code) { return true }
         guard fault.kind == .alarmUnable else { return false }
-        let metric: String = AlarmRule.metric(name: fault.subject, subject: fault.failure?.name ?? "")
+        let metric = AlarmRule.metric(name: fault.subject, subject: fault.failure?.name ?? "")
         return index.isSilenced(fault.subject) || index.isSilenced(metric)
     }
 
     /// Returns `true` if an alarm with `silent` has reported the same sensor to this notifier.
     private func isReportedByAlarm(_ fault: Fault, _ step: Step) -> Bool {
-        guard fault.kind == .alarmUnable, let sensor: String = fault.failure?.name else { return false }
+        guard fault.kind == .alarmUnable, let sensor = fault.failure?.name else { return false }
         return step.index.alarms.contains { _, alarm in
             guard alarm.isSilence, alarm.source?.series.description == sensor else { return false }
             return Outbox.isNotified(notifier.duty, of: alarm, step.index, step.rules)
@@ -104,11 +104,11 @@ struct FaultBeginnings {
     /// Returns the incident whose message has said all that this symptom means; `nil` if the symptom is news.
     private static func incident(covering symptom: Symptom, among notified: [Symptom], _ rules: RuleSet) -> IncidentID?
     {
-        guard let earlier: Symptom = notified.first(where: { $0.covers(symptom) }) else { return nil }
-        let faults: [Fault] = notified.map(\.fault)
+        guard let earlier = notified.first(where: { $0.covers(symptom) }) else { return nil }
+        let faults = notified.map(\.fault)
         if faults.contains(where: symptom.fault.hasSameCondition) { return earlier.fault.incident }
-        let stopped: [StoppedRule] = StoppedRule.all(by: symptom.fault, among: faults + [symptom.fault], rules)
-        let stopsMore: Bool = stopped.contains { rule in
+        let stopped = StoppedRule.all(by: symptom.fault, among: faults + [symptom.fault], rules)
+        let stopsMore = stopped.contains { rule in
             !faults.contains { StoppedRule.all(by: $0, among: faults, rules).contains(rule) }
         }
         return stopsMore ? nil : earlier.fault.incident
@@ -126,9 +126,9 @@ struct FaultBeginnings {
     /// Returns the notified faults of the relays that alternate with a newly failed one. The message repeats them, as
     /// their control stops when all have failed.
     private static func failedPartners(of begun: [Fault], among notified: [Fault], _ rules: RuleSet) -> [Fault] {
-        let relays: [String] = begun.filter { $0.kind == .relayNotFollowing }.map(\.subject)
-        let groups: [[String]] = rules.controls.map(\.devices).filter { $0.contains(where: relays.contains) }
-        let partners: Set<String> = Set(groups.joined()).subtracting(relays)
+        let relays = begun.filter { $0.kind == .relayNotFollowing }.map(\.subject)
+        let groups = rules.controls.map(\.devices).filter { $0.contains(where: relays.contains) }
+        let partners = Set(groups.joined()).subtracting(relays)
         return notified.filter { $0.kind == .relayNotFollowing && partners.contains($0.subject) }
     }
 }
@@ -145,7 +145,7 @@ enum StoppedRule: Hashable {
         case .controlUnable: return [.control(fault.subject)]
         case .requirementUnknown, .relayUnproven: return [.relay(fault.subject)]
         case .relayNotFollowing:
-            let failed: [String] = faults.filter { $0.kind == .relayNotFollowing }.map(\.subject)
+            let failed = faults.filter { $0.kind == .relayNotFollowing }.map(\.subject)
             return rules.controls.filter {
                 $0.devices.contains(fault.subject) && $0.devices.allSatisfy(failed.contains)
             }

@@ -23,12 +23,12 @@ struct FaultMachine: Sendable {
         let earlier: [DutyID: [Fault.ID: Duration]] = exchange(&recoveries, with: [:])
         guard !step.index.faults.isEmpty || !step.index.notifiedFaults.isEmpty else { return }
         FaultRecorder.removeRepaired(diagnosis, &step)
-        let current: [FactIndex.Item<Fault>] = Self.reviewRecordedFaults(diagnosis, &step)
+        let current = Self.reviewRecordedFaults(diagnosis, &step)
         step.remove(step.index.notifiedFaults.filter { step.isRemoved(notifier: $1.notifier, of: $0) }.map(\.entry))
         for notifier in step.rules.notifiers where step.decides(notifier.duty) {
             let ends = FaultEnds(notifier, current: current.map(\.content), diagnosis, history)
             recoveries[notifier.duty] = ends.announce(overSince: earlier[notifier.duty] ?? [:], &step)
-            let confirmed: [FactIndex.Item<Fault>] = current.filter {
+            let confirmed = current.filter {
                 recorder.isConfirmed($0.entry, step) && !history.isOfRemovedRelay($0.content)
             }
             FaultBeginnings(notifier).announce(confirmed, &step)
@@ -41,12 +41,12 @@ struct FaultMachine: Sendable {
     /// again, and the messages that it has found missing stay lost. The survivors inherit the failures of sensors, as
     /// one that has started later may never hear of them.
     private static func reviewRecordedFaults(_ diagnosis: Diagnosis, _ step: inout Step) -> [FactIndex.Item<Fault>] {
-        let members: [String] = step.duties.knownPeers
+        let members = step.duties.knownPeers
         var current: [FactIndex.Item<Fault>] = []
         for (entry, fault) in step.index.faults {
-            let isRecentLoss: Bool = fault.kind == .messagesLost && step.age(of: entry) < lossTime
-            let outlastsAuthor: Bool = fault.gateway != nil || isRecentLoss
-            let isAuthorMember: Bool = members.isEmpty || members.contains(entry.author)
+            let isRecentLoss = fault.kind == .messagesLost && step.age(of: entry) < lossTime
+            let outlastsAuthor = fault.gateway != nil || isRecentLoss
+            let isAuthorMember = members.isEmpty || members.contains(entry.author)
             if step.isPresent(entry.author) || outlastsAuthor && isAuthorMember {
                 if !fault.isOfReturnedPeer(step) { current.append((entry, fault)) }
             } else if step.isDead(entry.author) {
@@ -62,7 +62,7 @@ struct FaultMachine: Sendable {
     }
 
     private static func inherits(_ fault: Fault, age: Duration, _ diagnosis: Diagnosis, _ step: Step) -> Bool {
-        guard let failure: EquipmentFailure = fault.failure, failure.isOfSensor, failure.board == nil else {
+        guard let failure = fault.failure, failure.isOfSensor, failure.board == nil else {
             return false
         }
         return diagnosis.isWatched(fault) && !diagnosis.isRepaired(failure, age: age)
@@ -83,7 +83,7 @@ struct DutyHistory: Sendable {
         formerPeers.formUnion(step.duties.knownPeers)
         let earlier = exchange(&holders, with: [:])
         for relay in step.rules.relays where relay.isShared {
-            let holder: String? = step.duties.holders(of: relay.duty).first
+            let holder = step.duties.holders(of: relay.duty).first
             if let known = earlier[relay.device], known.gateway == holder {
                 holders[relay.device] = known
             } else {
@@ -102,7 +102,7 @@ struct DutyHistory: Sendable {
 
     /// Returns `true` if the relay has a new holder, which may not have recorded its fault yet.
     func isChangingHands(_ relay: Relay, _ step: Step) -> Bool {
-        guard !step.duties.knownPeers.isEmpty, let since: Duration = holders[relay.device]?.since else { return false }
+        guard !step.duties.knownPeers.isEmpty, let since = holders[relay.device]?.since else { return false }
         return step.now - since < RuleTiming.faultHandoverTime
     }
 
@@ -125,7 +125,7 @@ extension RuleSet.Notifier {
 
     /// Returns how long the fault must last before this notifier gets it.
     func delay(of fault: Fault) -> Duration {
-        let delay: Duration = faultDelay ?? .zero
+        let delay = faultDelay ?? .zero
         if fault.isOfUplink { return delay * Self.uplinkDelayFactor }
         if fault.isCutOff { return delay * Self.cutOffDelayFactor }
         // The next crash may come before any delay has passed.

@@ -14,9 +14,9 @@ enum FaultMessage {
     static func sendBeginning(
         of all: [Fault], lasted: Duration? = nil, mayBeIsolated: Bool = false, to notifier: DutyID, _ step: inout Step
     ) {
-        let faults: [Fault] = all.distinct(by: \.id)
+        let faults = all.distinct(by: \.id)
         guard !faults.isEmpty else { return }
-        var message: NotificationMessage = message(
+        var message = message(
             .active, codesOf: faults, FaultText(step.rules).beginning(of: faults))
         addToHistory(message, &step)
         var notes = NotificationNotes(lasted: lasted?.wholeSeconds)
@@ -35,12 +35,12 @@ enum FaultMessage {
         of all: [Fault], lasted: Duration? = nil, waited: Duration = .zero, stillWrong: [Incident] = [],
         to notifier: DutyID, _ step: inout Step
     ) {
-        let faults: [Fault] = all.filter(\.hasEnd).distinct(by: \.id)
+        let faults = all.filter(\.hasEnd).distinct(by: \.id)
         guard !faults.isEmpty else { return }
         // For a program, a condition lasts while any device causes it.
-        let open: Set<Fault.ID> = Set(step.index.faults(notifiedTo: notifier).map(\.content.conditionID))
-        let closed: [Fault] = faults.filter { !open.contains($0.conditionID) }
-        var message: NotificationMessage = message(.cleared, codesOf: closed, FaultText(step.rules).end(of: faults))
+        let open = Set(step.index.faults(notifiedTo: notifier).map(\.content.conditionID))
+        let closed = faults.filter { !open.contains($0.conditionID) }
+        var message = message(.cleared, codesOf: closed, FaultText(step.rules).end(of: faults))
         addToHistory(message, &step)
         var notes = NotificationNotes(lasted: lasted?.wholeSeconds)
         if waited > .zero { notes.waited = waited.wholeSeconds }
@@ -53,7 +53,7 @@ enum FaultMessage {
     private static func message(_ state: NotificationMessage.State, codesOf faults: [Fault], _ text: String)
         -> NotificationMessage
     {
-        let codes: [String] = faults.map { $0.subject.isEmpty ? $0.kind.code : "\($0.kind.code) \($0.subject)" }
+        let codes = faults.map { $0.subject.isEmpty ? $0.kind.code : "\($0.kind.code) \($0.subject)" }
             .distinct
         return NotificationMessage(
             alarm: NotificationMessage.faultsName, series: codes.prefix(listedCodes).joined(separator: ", "),

@@ -36,7 +36,7 @@ struct FaultRecorder: Sendable {
         }
         step.remove(outdated.map(\.entry))
         step.facts.commit()
-        let recorded: [FactIndex.Item<Fault>] = step.ownFaults
+        let recorded = step.ownFaults
         removeEnded(among: recorded, found: found, diagnosis, &step)
         addNew(among: found, recorded: recorded.map(\.content), &step)
     }
@@ -44,26 +44,26 @@ struct FaultRecorder: Sendable {
     private mutating func removeEnded(
         among recorded: [FactIndex.Item<Fault>], found: [Fault], _ diagnosis: Diagnosis, _ step: inout Step
     ) {
-        let foundIDs: Set<Fault.ID> = Set(found.map(\.id))
-        let notifiedIDs: Set<Fault.ID> = Set(step.index.notifiedFaults.map(\.content.fault.id))
+        let foundIDs = Set(found.map(\.id))
+        let notifiedIDs = Set(step.index.notifiedFaults.map(\.content.fault.id))
 
         func lasts(_ fault: Fault) -> Bool {
             if foundIDs.contains(fault.id) { return true }
-            let isNotified: Bool = notifiedIDs.contains(fault.id)
-            guard let failure: EquipmentFailure = fault.failure else {
+            let isNotified = notifiedIDs.contains(fault.id)
+            guard let failure = fault.failure else {
                 // A condition that was notified without equipment has not ended because a sensor has failed as well.
                 return isNotified && found.contains(where: fault.hasSameCondition)
             }
             // A slow sensor may send its next value long after a short loss of its connection.
-            let wasBrief: Bool = !isNotified && diagnosis.isBackOnline(failure)
+            let wasBrief = !isNotified && diagnosis.isBackOnline(failure)
             return !wasBrief && diagnosis.isWatched(fault)
         }
 
         let earlier: [FactSet.EntryID: Duration] = exchange(&lastSeenAt, with: [:])
         for (entry, fault) in recorded {
             // An entry from before the start counts as just missed, so that it gets two checks too.
-            let justMissed: Duration = step.now - .milliseconds(1)
-            let seenAt: Duration = lasts(fault) ? step.now : earlier[entry.id, default: justMissed]
+            let justMissed = step.now - .milliseconds(1)
+            let seenAt = lasts(fault) ? step.now : earlier[entry.id, default: justMissed]
             if step.now - seenAt >= RuleTiming.faultEndTime {
                 step.remove([entry])
             } else {
@@ -73,11 +73,11 @@ struct FaultRecorder: Sendable {
     }
 
     private mutating func addNew(among found: [Fault], recorded: [Fault], _ step: inout Step) {
-        let recordedIDs: Set<Fault.ID> = Set(recorded.map(\.id))
-        var conditions: Set<Fault.ID> = Set(recorded.map(\.conditionID))
+        let recordedIDs = Set(recorded.map(\.id))
+        var conditions = Set(recorded.map(\.conditionID))
         isOverLimit = false
         for fault in found where !recordedIDs.contains(fault.id) {
-            let isFirstOfCondition: Bool = conditions.insert(fault.conditionID).inserted
+            let isFirstOfCondition = conditions.insert(fault.conditionID).inserted
             if lastSeenAt.count < (isFirstOfCondition ? Self.conditionLimit : Self.faultLimit) {
                 lastSeenAt[step.add(.fault(fault))] = step.now
             } else {
@@ -89,7 +89,7 @@ struct FaultRecorder: Sendable {
     /// Removes the faults of this gateway whose equipment has worked again.
     static func removeRepaired(_ diagnosis: Diagnosis, _ step: inout Step) {
         for (entry, fault) in step.ownFaults {
-            let age: Duration = step.facts.watchedAge(of: entry.id, now: step.now)
+            let age = step.facts.watchedAge(of: entry.id, now: step.now)
             if let failure = fault.failure, diagnosis.isRepaired(failure, age: age) { step.remove([entry]) }
         }
         step.facts.commit()
@@ -101,7 +101,7 @@ struct FaultRecorder: Sendable {
     /// present.
     static func unrepaired(in index: FactIndex, of gateway: String) -> [RuleProblem] {
         index.faults.compactMap { entry, fault in
-            guard entry.author == gateway, let failure: EquipmentFailure = fault.failure else { return nil }
+            guard entry.author == gateway, let failure = fault.failure else { return nil }
             switch fault.kind {
             case .relayNotFollowing: return RuleProblem(failure.name, .relayUnrepaired(failure))
             case .alarmUnable: return RuleProblem(fault.subject, .alarmLacksSensor(failure))
@@ -114,7 +114,7 @@ struct FaultRecorder: Sendable {
     ///
     /// A device whose entries use different brokers has no single route, so the loss of one pauses none of its holds.
     func unreachableSeries(_ step: Step) -> (SiteSeries) -> Bool {
-        let outages: [FactIndex.Item<Fault>] = step.index.faults.filter { $0.content.kind == .brokerUnavailable }
+        let outages = step.index.faults.filter { $0.content.kind == .brokerUnavailable }
         let lostBrokers: [RuleSet.Route] = outages.filter { entry, fault in
             guard entry.author == step.name, isConfirmed(entry, step) else { return false }
             return step.duties.presentPeers.allSatisfy { peer in
@@ -131,11 +131,11 @@ struct FaultRecorder: Sendable {
     /// Returns a test for the series whose silence says nothing about their sensors. Besides the unreachable series,
     /// these are the ones of a dead gateway or bridge.
     func unheardSeries(_ step: Step) -> (SiteSeries) -> Bool {
-        let isUnreachable: (SiteSeries) -> Bool = unreachableSeries(step)
-        let bridges: [String] = step.index.faults.map(\.content).filter { $0.kind == .bridgeOffline }.map(\.subject)
-        let peers: [String] = step.duties.presentPeers
+        let isUnreachable = unreachableSeries(step)
+        let bridges = step.index.faults.map(\.content).filter { $0.kind == .bridgeOffline }.map(\.subject)
+        let peers = step.duties.presentPeers
         return { [bridge = step.rules.bridge, gateway = step.name] source in
-            if let board: String = source.board, board != gateway { return !peers.contains(board) }
+            if let board = source.board, board != gateway { return !peers.contains(board) }
             return isUnreachable(source) || bridges.contains { $0 == bridge(source.series.device.rawValue) }
         }
     }

@@ -18,8 +18,8 @@ struct FaultText {
     ///   - text: The sentence that the status has.
     ///   - gateway: The gateway that has found the fault, if people need to know that.
     static func sentence(of kind: ConditionKind, subject: String, text: String, foundOn gateway: String?) -> String {
-        let place: String = gateway.map { "on \($0), " } ?? ""
-        let whole: String = kind == .peerMissing ? "gateway \(subject) does not answer" : place + text
+        let place = gateway.map { "on \($0), " } ?? ""
+        let whole = kind == .peerMissing ? "gateway \(subject) does not answer" : place + text
         return String(whole.unicodeScalars.prefix(longestSentence))
     }
 
@@ -32,8 +32,8 @@ struct FaultText {
     ///
     /// - Parameter faults: Its faults, with the cause first.
     func headline(of faults: [Fault]) -> String {
-        let cause: Fault = faults[0]
-        let devices: [String] = faults.absentDevices.filter { cause.failure != nil || $0 != cause.subject }
+        let cause = faults[0]
+        let devices = faults.absentDevices.filter { cause.failure != nil || $0 != cause.subject }
         if cause.failure?.isInOutage == true {
             return "\(devices.count) devices are out of reach (\(names(devices))): their network or power may be down"
         }
@@ -48,9 +48,9 @@ struct FaultText {
     }
 
     private func sentence(about cause: Fault) -> String {
-        if let failure: EquipmentFailure = cause.failure {
+        if let failure = cause.failure {
             // The own sentence of a stuck relay says more: the wanted state, and its answer.
-            let isStuckRelay: Bool =
+            let isStuckRelay =
                 cause.kind == .relayNotFollowing && cause.subject == failure.name && !failure.isAbsence
             if !isStuckRelay { return sentence(about: failure) }
         }
@@ -111,10 +111,10 @@ struct FaultText {
     /// - Parameter faults: Each has the headline of its incident as its sentence.
     func beginning(of faults: [Fault]) -> String {
         let stopped = faults.flatMap { StoppedRule.all(by: $0, among: faults, rules) }.map(name).distinct
-        let blinding: [Fault] = faults.filter { $0.isOfKind(.alarmUnable) && $0.failure != nil }
-        let alarms: [String] = blinding.map { "alarm " + $0.subject }.distinct
-        let estimated: [String] = blinding.filter { $0.failure?.isEstimate == true }.map { "alarm " + $0.subject }
-        var sentences: [String] = ["FAULT: " + Self.headlines(of: faults)]
+        let blinding = faults.filter { $0.isOfKind(.alarmUnable) && $0.failure != nil }
+        let alarms = blinding.map { "alarm " + $0.subject }.distinct
+        let estimated = blinding.filter { $0.failure?.isEstimate == true }.map { "alarm " + $0.subject }
+        var sentences = ["FAULT: " + Self.headlines(of: faults)]
         if !stopped.isEmpty { sentences.append("That stops " + Self.list(stopped)) }
         if !alarms.isEmpty { sentences.append("The state of \(Self.list(alarms)) is unknown") }
         if !estimated.isEmpty {
@@ -172,7 +172,7 @@ struct FaultText {
     ///
     /// - Parameter unnamed: The number of further items whose names are not known.
     static func list(_ names: [String], unnamed: Int = 0) -> String {
-        var shown: [String] = names
+        var shown = names
         if names.count > listedNames + 1 || unnamed > 0 {
             shown = Array(names.prefix(listedNames))
             shown.append("\(names.count + unnamed - shown.count) more")

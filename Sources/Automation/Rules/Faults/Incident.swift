@@ -12,18 +12,18 @@ struct Incident: Sendable {
         var groups: [[Symptom]] = []
         for var symptom in symptoms.sorted(by: { $0.rank < $1.rank }) {
             symptom.fault.failure?.isInOutage = false
-            if let place: Int = groups.firstIndex(where: { $0.contains { $0.explains(symptom, rules) } }) {
+            if let place = groups.firstIndex(where: { $0.contains { $0.explains(symptom, rules) } }) {
                 groups[place].append(symptom)
                 continue
             }
             // An absent device is taken for the beginning of an outage, so that further ones can join it.
-            let mayBeOutage: Bool = symptom.fault.failure?.isAbsence == true
+            let mayBeOutage = symptom.fault.failure?.isAbsence == true
             symptom.fault.failure?.isInOutage = mayBeOutage
             groups.append([symptom])
         }
         assert(groups.joined().count == symptoms.count, "a symptom is in no incident, or in several")
         return groups.map { group in
-            var group: [Symptom] = group
+            var group = group
             if group.map(\.fault).absentDevices.count < 2 { group[0].fault.failure?.isInOutage = false }
             return Incident(headline: FaultText(rules).headline(of: group.map(\.fault)), symptoms: group)
         }

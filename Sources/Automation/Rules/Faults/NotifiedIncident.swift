@@ -18,8 +18,8 @@ struct NotifiedIncident {
 
     /// Returns the incidents that the notifier takes to be active, the oldest first.
     static func all(of notifier: RuleSet.Notifier, _ step: Step) -> [NotifiedIncident] {
-        let members: [Member] = step.index.faults(notifiedTo: notifier.duty).map { entry, fault in
-            let timeBeforeEntry: Duration = fault.failure?.initialDuration ?? notifier.delay(of: fault)
+        let members = step.index.faults(notifiedTo: notifier.duty).map { entry, fault in
+            let timeBeforeEntry = fault.failure?.initialDuration ?? notifier.delay(of: fault)
             return Member(entry: entry, symptom: Symptom(fault: fault, lasted: timeBeforeEntry + step.age(of: entry)))
         }
         let byIncident: [IncidentID: [Member]] = Dictionary(grouping: members, by: \.fault.incident)
@@ -35,7 +35,7 @@ struct NotifiedIncident {
     /// Enters one fault in the fact set as a notified part of an incident, and returns it.
     @discardableResult
     static func add(_ symptom: Symptom, to incident: IncidentID, for notifier: DutyID, _ step: inout Step) -> Fault {
-        var fault: Fault = symptom.fault
+        var fault = symptom.fault
         fault.incident = incident
         fault.failure?.initialDuration = symptom.lasted
         step.add(.notifiedFault(fault, notifier: notifier))

@@ -27,7 +27,7 @@ struct Symptom: Sendable {
     /// Sorts causes before their consequences: first the faults of ``causes``, then relays, then the faults of other
     /// equipment, and last the rest.
     var rank: Int {
-        let count: Int = Self.causes.count
+        let count = Self.causes.count
         if fault.failure != nil { return fault.kind == .relayNotFollowing ? count : count + 1 }
         return Self.causes.firstIndex { $0.cause == fault.kind } ?? count + 2
     }
@@ -52,7 +52,7 @@ struct Symptom: Sendable {
             return own.name == theirs.name || own.device == theirs.device && beganWith(other)
         case (nil, nil):
             // The files of a card fail one after the other, whenever they are saved.
-            let isOfCard: Bool = fault.isOfKind(.diskHung, .diskNotWritable, .saveFailing)
+            let isOfCard = fault.isOfKind(.diskHung, .diskNotWritable, .saveFailing)
             return isOfCard && other.fault.kind == .saveFailing && fault.gateway == other.fault.gateway
         case (nil, let theirs?): return hasNamed(theirs, of: other)
         case (let own?, nil): return shows(own, as: other)
@@ -62,7 +62,7 @@ struct Symptom: Sendable {
     /// Returns `true` if this fault, which has no equipment, is the same as the other's failure. It was announced
     /// before it could be traced, or by an earlier version.
     private func hasNamed(_ failure: EquipmentFailure, of other: Symptom) -> Bool {
-        let isSameCondition: Bool = fault.hasSameCondition(as: other.fault) && fault.isAbout(equipment: failure.name)
+        let isSameCondition = fault.hasSameCondition(as: other.fault) && fault.isAbout(equipment: failure.name)
         if isSameCondition, failure.isOfSensor || failure.isAbsence { return true }
         guard failure.device == fault.subject else { return false }
         switch fault.kind {
@@ -75,7 +75,7 @@ struct Symptom: Sendable {
 
     /// Returns `true` if the other, which has no equipment, is how this symptom's failure shows elsewhere.
     private func shows(_ failure: EquipmentFailure, as other: Symptom) -> Bool {
-        let isSameCondition: Bool =
+        let isSameCondition =
             fault.hasSameCondition(as: other.fault) && other.fault.isAbout(equipment: failure.name)
         // A proof always names its sensor, and may also fail while that works.
         if isSameCondition, fault.kind != .relayUnproven { return true }
@@ -101,7 +101,7 @@ struct Symptom: Sendable {
             guard theirs.isAbsence, !other.isOlder(than: self) else { return false }
             return blocksWay(to: theirs, of: other, rules)
         case (nil, nil):
-            let consequences: [ConditionKind] = Self.causes.first { $0.cause == fault.kind }?.consequences ?? []
+            let consequences = Self.causes.first { $0.cause == fault.kind }?.consequences ?? []
             guard consequences.contains(other.fault.kind), [nil, fault.gateway].contains(other.fault.gateway) else {
                 return false
             }

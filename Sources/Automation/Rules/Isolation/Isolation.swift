@@ -51,7 +51,7 @@ struct Isolation: Sendable {
     /// Returns `true` if a relay that is in reach since `time` may mean that this board's own network is back. A peer
     /// has then switched the relay meanwhile, and is about to appear.
     func expectsPeers(afterReturnAt time: Duration) -> Bool {
-        let wasOutOfReach: Bool = time - lostPeersAt > RuleTiming.longestAnswerGap
+        let wasOutOfReach = time - lostPeersAt > RuleTiming.longestAnswerGap
         return !isInTouch && wasOutOfReach && now - time < Self.reunionTime
     }
 }

@@ -72,12 +72,12 @@ struct IsolationDetector: Sendable {
 
     /// Returns the answers for a time that is not before the last step.
     func isolation(at now: Duration) -> Isolation {
-        let hasPeers: Bool = if case .withPeers = contact { true } else { false }
-        let isAlone: Bool = if case .alone = contact { true } else { false }
+        let hasPeers = if case .withPeers = contact { true } else { false }
+        let isAlone = if case .alone = contact { true } else { false }
         let cutOffSince: Duration? = if case .cutOff(let since) = verdict { since } else { nil }
-        let isConfirmed: Bool = confirmedAt.map { now - $0 <= RuleTiming.longestAnswerGap } == true
-        let hasGivenUpOnPeers: Bool = now - heardUntil >= Self.longestDoubt
-        let lacksAnswers: Bool = lastAnswerAt <= lostPeersAt && now - lostPeersAt > RuleTiming.longestAnswerGap
+        let isConfirmed = confirmedAt.map { now - $0 <= RuleTiming.longestAnswerGap } == true
+        let hasGivenUpOnPeers = now - heardUntil >= Self.longestDoubt
+        let lacksAnswers = lastAnswerAt <= lostPeersAt && now - lostPeersAt > RuleTiming.longestAnswerGap
         return Isolation(
             now: now,
             lostPeersAt: lostPeersAt,
@@ -99,10 +99,10 @@ struct IsolationDetector: Sendable {
     mutating func advance(to now: Duration, _ duties: DutyMachine, hasCommonSeries: Bool, hasInformedPeer: Bool)
         -> Change
     {
-        var change: Change = noticePause(now: now)
-        let needsPeers: Bool = hasCommonSeries && !duties.knownPeers.isEmpty
+        var change = noticePause(now: now)
+        let needsPeers = hasCommonSeries && !duties.knownPeers.isEmpty
         updateContact(hasPeers: hasInformedPeer || !needsPeers, now: now)
-        let peers: [String] = duties.presentPeers
+        let peers = duties.presentPeers
         if needsPeers, peers.isEmpty {
             if case .connected = verdict { verdict = .undecided(since: now) }
             wasSuspected = isolation(at: now).mayBeIsolated && !duties.isLearning
@@ -126,9 +126,9 @@ struct IsolationDetector: Sendable {
     }
 
     private mutating func noticePause(now: Duration) -> Change {
-        let isStart: Bool = suspensions.lastStep == nil
+        let isStart = suspensions.lastStep == nil
         if isStart { heardUntil = now }
-        let suspendedAt: Duration? = suspensions.step(now: now)
+        let suspendedAt = suspensions.step(now: now)
         if suspendedAt != nil { catchesUpUntil = now + RuleTiming.suspension }
         return Change(hasResumed: isStart || suspendedAt != nil, suspendedAt: suspendedAt)
     }
@@ -158,7 +158,7 @@ struct IsolationDetector: Sendable {
     mutating func recordAnswer(at time: Duration, isDevice: Bool, now: Duration) {
         if isDevice { lastDeviceAnswerAt = max(lastDeviceAnswerAt, time) }
         guard time >= lastAnswerAt else { return }
-        let gap: Duration = time - lastAnswerAt
+        let gap = time - lastAnswerAt
         lastAnswerAt = min(time, now)
         guard case .alone = contact else { return }
         if gap <= RuleTiming.longestAnswerGap {

@@ -37,10 +37,10 @@ struct ProvisionalEntries: Sendable {
     /// Takes back the notifications of an active alarm, unless one has been delivered. An acknowledged alarm would not
     /// be announced again, so it keeps them.
     private static func withholdNotifications(of key: AlarmKey, _ step: inout Step) {
-        guard let alarm: ActiveAlarm = step.index.alarm(key), !step.index.has(.acknowledged, key) else { return }
+        guard let alarm = step.index.alarm(key), !step.index.has(.acknowledged, key) else { return }
         let waiting = step.index.pending.filter { $0.content.alarm == key }
         let unsent = waiting.reversed().prefix(while: \.content.saysActive)
-        let isUnsentToAll: Bool = unsent.count { !$0.content.isFallbackCopy } >= alarm.notifiers.count
+        let isUnsentToAll = unsent.count { !$0.content.isFallbackCopy } >= alarm.notifiers.count
         guard !unsent.isEmpty, isUnsentToAll else { return }
         step.remove(unsent.map(\.entry))
         step.add(.mark(AlarmMark(key: key, kind: .withheld)))
@@ -60,9 +60,9 @@ struct ProvisionalEntries: Sendable {
     /// Removes the faults of this gateway that its isolation may have caused. A sensor that had failed before
     /// keeps its fault, as no later check would find one that has not been heard since the start.
     static func withdrawFaults(_ step: inout Step) {
-        let longestIsolation: Duration = step.now - step.isolation.lostPeersAt + DutyMachine.peerTimeout
+        let longestIsolation = step.now - step.isolation.lostPeersAt + DutyMachine.peerTimeout
         let doubtful = step.ownFaults.filter { entry, fault in
-            let isEarlier: Bool = step.facts.watchedAge(of: entry.id, now: step.now) > longestIsolation
+            let isEarlier = step.facts.watchedAge(of: entry.id, now: step.now) > longestIsolation
             if isEarlier, fault.failure?.isOfSensor == true { return false }
             return fault.mayComeFromIsolation || fault.isCutOff
         }
@@ -72,7 +72,7 @@ struct ProvisionalEntries: Sendable {
 
     private static func withdrawFaultNotifications(_ step: inout Step) {
         for (entry, unsent) in step.index.pending where unsent.notes.isProvisional && entry.author == step.name {
-            let incidents: Set<IncidentID> = Set(unsent.faults.map(\.incident))
+            let incidents = Set(unsent.faults.map(\.incident))
             let notified = step.index.faults(notifiedTo: unsent.notifier).filter {
                 $0.entry.author == step.name && incidents.contains($0.content.incident)
             }

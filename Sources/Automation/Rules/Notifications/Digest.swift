@@ -29,7 +29,7 @@ struct Digest {
         let covered = isBacklog ? ends + others : [topics[0]]
         let items = covered.flatMap(\.items)
         let lines = covered.flatMap { self.lines(about: $0, isDated: isBacklog) }
-        var message: NotificationMessage = (covered[0].current.last ?? covered[0].last).content.message
+        var message = (covered[0].current.last ?? covered[0].last).content.message
         let more = lines.count > Self.listedEvents ? "; and \(lines.count - Self.listedEvents) more" : ""
         var text = lines.prefix(Self.listedEvents).joined(separator: "; ") + more
         if isBacklog {
@@ -55,14 +55,14 @@ struct Digest {
     func message(aboutSilences topics: [Topic]) -> (items: [Item], message: NotificationMessage) {
         let items = topics.flatMap(\.items)
         let last = topics[0].last
-        var message: NotificationMessage = last.content.message
-        let sensors: String = FaultText.list(
+        var message = last.content.message
+        let sensors = FaultText.list(
             topics.compactMap { $0.last.content.notes.digest.sensorTitle },
             unnamed: topics.reduce(0) { $0 + $1.last.content.notes.digest.otherSensors })
         let (word, state) = last.content.saysActive ? ("ALARM", "are silent") : ("cleared", "send again")
-        let isReminder: Bool = items.allSatisfy(\.content.isReminder)
-        let note: String? = isReminder ? AlarmHandling.reminder : remark(about: topics[0], isDated: false)
-        let remark: String = note.map { " (\($0))" } ?? ""
+        let isReminder = items.allSatisfy(\.content.isReminder)
+        let note = isReminder ? AlarmHandling.reminder : remark(about: topics[0], isDated: false)
+        let remark = note.map { " (\($0))" } ?? ""
         message.text = "\(message.senderPrefix)\(word) \(message.alarm): \(sensors) \(state)" + remark
         message.id = Self.id(of: message, joining: items)
         return (items, message)
@@ -83,9 +83,9 @@ struct Digest {
         }
         if let last = ended.first?.item {
             let first = items.filter { !$0.content.saysActive }.map(beginning).max() ?? last.age
-            let end: String = time(ago: last.age + (last.content.notes.waited ?? .zero))
+            let end = time(ago: last.age + (last.content.notes.waited ?? .zero))
             let span = first > last.age ? "from \(time(ago: first)) to \(end)" : date(of: last, isNeeded: isDated)
-            let remainder: String = FaultText.remainder(last.content.notes.stillWrong)
+            let remainder = FaultText.remainder(last.content.notes.stillWrong)
             lines.append(FaultText(rules).end(of: ended.map(\.fault)) + (span.map { " (\($0))" } ?? "") + remainder)
         }
         // The notifications that have come from a replaced notifier have only their texts.
@@ -130,7 +130,7 @@ struct Digest {
     }
 
     private func line(_ item: Item, remark: String?) -> String {
-        let message: NotificationMessage = item.content.message
+        let message = item.content.message
         return message.text.trimmingPrefix(message.senderPrefix) + (remark.map { " (\($0))" } ?? "")
     }
 

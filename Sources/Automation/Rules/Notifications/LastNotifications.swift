@@ -27,7 +27,7 @@ struct LastNotifications: Sendable {
     /// notifier then gets no faults until the board is in touch again.
     static func hasFailedToReport(_ isolation: Isolation, to notifier: DutyID, _ index: FactIndex) -> Bool {
         index.pending.contains { _, waiting in
-            let mayBeOwnOutage: Bool =
+            let mayBeOwnOutage =
                 waiting.faults.contains(where: \.isCutOff) || waiting.notes.isProvisional && isolation.mayBeIsolated
             guard waiting.notifier == notifier, waiting.saysActive, mayBeOwnOutage else { return false }
             return index.sent.contains { $0.content.isSameDelivery(as: waiting) }
@@ -38,15 +38,15 @@ struct LastNotifications: Sendable {
 
     /// Records an attempt before it begins, as the message may arrive although the attempt fails.
     mutating func recordSending(_ ids: [FactSet.EntryID], _ step: inout Step) {
-        let notifications: [SiteNotification] = Set(ids).sorted().compactMap(step.index.notification)
-        guard let notifier: DutyID = notifications.first?.notifier else { return }
+        let notifications = Set(ids).sorted().compactMap(step.index.notification)
+        guard let notifier = notifications.first?.notifier else { return }
         let attempt = Attempt(ids: ids, notifications: notifications, peers: step.duties.presentPeers)
-        let former: Attempt? = attempts.updateValue(attempt, forKey: notifier)
+        let former = attempts.updateValue(attempt, forKey: notifier)
         let earlier = step.index.sent.filter { notifications.contains(where: $0.content.concernsSame) }
-        let records: [SiteNotification] = Self.records(of: notifications)
+        let records = Self.records(of: notifications)
         // Further attempts behind a dead uplink must not wear the card. But a peer that has left may replace the
         // records.
-        let isRepetition: Bool = former?.ids == ids && former?.peers == attempt.peers
+        let isRepetition = former?.ids == ids && former?.peers == attempt.peers
         if isRepetition, earlier.map(\.content) == records { return }
         Self.replace(earlier, by: records, &step)
     }
@@ -60,12 +60,12 @@ struct LastNotifications: Sendable {
         let own = step.index.sent.filter {
             $0.entry.id.origin == step.run && attempt.notifications.contains(where: $0.content.concernsSame)
         }
-        let records: [SiteNotification] = Self.records(of: attempt.notifications)
-        let isOfFaults: Bool = records.contains { !$0.faults.isEmpty }
+        let records = Self.records(of: attempt.notifications)
+        let isOfFaults = records.contains { !$0.faults.isEmpty }
         let waiting: [SiteNotification] = (isOfFaults ? step.index.pending : []).filter {
             $0.content.notifier == notifier && !ids.contains($0.entry.id)
         }.map(\.content)
-        let announced: Set<IncidentID> = Set((records + waiting).filter(\.saysActive).flatMap(\.faults).map(\.incident))
+        let announced = Set((records + waiting).filter(\.saysActive).flatMap(\.faults).map(\.incident))
         Self.replace(own, by: records.filter { !Self.hasReturned($0, in: announced, step.index) }, &step)
         return attempt.notifications
     }
@@ -105,10 +105,10 @@ struct LastNotifications: Sendable {
         step.remove(step.index.unconfirmed.map(\.entry).filter { step.age(of: $0) > UnconfirmedMessages.lifetime })
         var wrongFaults: [SiteNotification] = []
         for (entry, record) in step.index.sent {
-            let isActive: Bool = isActive(subjectOf: record, step)
+            let isActive = isActive(subjectOf: record, step)
             if !isActive, !record.saysActive, step.age(of: entry) > recordLifetime { step.remove([entry]) }
             guard needsCorrection(record, isActive: isActive, step) else { continue }
-            if let key: AlarmKey = record.alarm {
+            if let key = record.alarm {
                 correctAlarm(key, after: record, isActive: isActive, &step)
             } else {
                 wrongFaults.append(record)
@@ -123,16 +123,16 @@ struct LastNotifications: Sendable {
         guard record.saysActive != isActive || hasOtherCause(record, step) else { return false }
         // A fallback does not learn of the alarms that its primary delivers.
         if record.isFallbackCopy, !record.saysActive { return false }
-        let isNewsWaiting: Bool = step.index.pending.contains { $0.content.concernsSame(as: record) }
+        let isNewsWaiting = step.index.pending.contains { $0.content.concernsSame(as: record) }
         return step.duties.holds(record.notifier) && !isNewsWaiting
     }
 
     private static func correctAlarm(
         _ key: AlarmKey, after record: SiteNotification, isActive: Bool, _ step: inout Step
     ) {
-        let remark: String = "(its present state, after gateways were separated)"
-        if isActive, let alarm: ActiveAlarm = step.index.alarm(key) {
-            var message: NotificationMessage = alarm.message
+        let remark = "(its present state, after gateways were separated)"
+        if isActive, let alarm = step.index.alarm(key) {
+            var message = alarm.message
             message.text += " " + remark
             Outbox.notify([record.notifier], message, about: key, notes: NotificationNotes(), &step)
         } else {
@@ -145,14 +145,14 @@ struct LastNotifications: Sendable {
     /// Sends one message for the faults that are over, and one for those that last.
     private static func correctFaults(_ records: [SiteNotification], at notifier: RuleSet.Notifier, _ step: inout Step)
     {
-        let ended: [Fault] = records.filter(\.saysActive).flatMap(\.faults).map { fault in
-            var ended: Fault = fault
+        let ended = records.filter(\.saysActive).flatMap(\.faults).map { fault in
+            var ended = fault
             ended.sentence = FaultText(step.rules).pastSentence(about: fault)
             return ended
         }
         FaultMessage.sendEnd(of: ended, to: notifier.duty, &step)
-        let notified: [Fault] = step.index.notifiedFaults.map(\.content.fault)
-        let lasting: [Fault] = records.filter { !$0.saysActive }.flatMap(\.faults).map {
+        let notified = step.index.notifiedFaults.map(\.content.fault)
+        let lasting = records.filter { !$0.saysActive }.flatMap(\.faults).map {
             notified.first(where: $0.isSame) ?? $0
         }
         FaultMessage.sendBeginning(of: lasting, to: notifier.duty, &step)
@@ -160,18 +160,18 @@ struct LastNotifications: Sendable {
 
     /// Returns `true` if people have last got a silence while the alarm is beyond its limit, or the reverse.
     private static func hasOtherCause(_ record: SiteNotification, _ step: Step) -> Bool {
-        guard !record.isFallbackCopy, let cause: NotificationNotes.AlarmCause = record.notes.cause,
-            let alarm: ActiveAlarm = record.alarm.flatMap(step.index.alarm)
+        guard !record.isFallbackCopy, let cause = record.notes.cause,
+            let alarm = record.alarm.flatMap(step.index.alarm)
         else { return false }
         return cause != alarm.message.alarmCause && !step.index.isSilenced(alarm)
     }
 
     /// Returns `true` if the notifier should have the alarm or the fault of this record as active.
     private static func isActive(subjectOf record: SiteNotification, _ step: Step) -> Bool {
-        let primary: RuleSet.Notifier? = step.rules.notifiers.first { $0.name == record.message.fallbackFor }
-        let notifier: DutyID = primary?.duty ?? record.notifier
-        if let key: AlarmKey = record.alarm {
-            guard let alarm: ActiveAlarm = step.index.alarm(key) else { return false }
+        let primary = step.rules.notifiers.first { $0.name == record.message.fallbackFor }
+        let notifier = primary?.duty ?? record.notifier
+        if let key = record.alarm {
+            guard let alarm = step.index.alarm(key) else { return false }
             // One part of a partition may have withheld an alarm that the other has delivered.
             if record.saysActive, step.index.has(.withheld, key) { return true }
             return Outbox.isNotified(notifier, of: alarm, step.index, step.rules)

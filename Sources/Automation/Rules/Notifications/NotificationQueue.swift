@@ -85,7 +85,7 @@ struct NotificationQueue {
         }
 
         fileprivate var urgency: Urgency {
-            let item: Item? = subject == .faults ? current.first : last.content.saysActive ? last : nil
+            let item = subject == .faults ? current.first : last.content.saysActive ? last : nil
             return item.map { Urgency(ofActive: $0.content) } ?? .past
         }
     }
@@ -136,7 +136,7 @@ struct NotificationQueue {
         for item in index.pending where item.content.notifier == notifier && !Outbox.isOvertaken(item, index) {
             let subject = Topic.Subject(item.content)
             let waiting: Item = (item.entry.id, item.content, age(item.entry))
-            let place: Int = places[subject] ?? all.count
+            let place = places[subject] ?? all.count
             if place < all.count {
                 all[place].items.append(waiting)
             } else {
@@ -157,7 +157,7 @@ struct NotificationQueue {
         topics = all.filter { Self.isDue($0, policy, index) }.map { (topic: $0, urgency: $0.urgency) }.sorted {
             place($0) < place($1)
         }
-        let period: Duration = policy.budget?.period ?? .zero
+        let period = policy.budget?.period ?? .zero
         usedBudget = index.budgetUses.count { $0.content == notifier && age($0.entry) < period }
     }
 
@@ -176,14 +176,14 @@ struct NotificationQueue {
         if let fallback = policy.fallback, topic.items.allSatisfy(\.content.isFallbackCopy) {
             delay = fallback.delay + (topic.last.content.notes.digest.gatherTime ?? .zero)
         }
-        let isEndOfFlapping: Bool = topic.first.content.notes.digest.isFlapping && !topic.first.content.saysActive
+        let isEndOfFlapping = topic.first.content.notes.digest.isFlapping && !topic.first.content.saysActive
         guard isEndOfFlapping, topic.items.count < mostHeld else { return topic.first.age >= delay }
         // Two parts of a partition may each end an alarm. People who have got one end no longer take it for active.
         if index.sent.contains(where: { !$0.content.saysActive && $0.content.concernsSame(as: topic.first.content) }) {
             return topic.first.age >= delay
         }
         // Whoever has acknowledged an alarm no longer expects anything of it.
-        let wasAcknowledged: Bool =
+        let wasAcknowledged =
             topic.urgency != .past && topic.items.contains(where: \.content.notes.digest.wasAcknowledged)
         if topic.urgency == .critical || wasAcknowledged { return topic.last.age >= delay }
         return topic.last.age >= calmTime + delay || topic.first.age >= longestHold + delay
@@ -213,7 +213,7 @@ struct NotificationQueue {
     var next: Delivery? {
         guard let (topic, urgency) = topics.first(where: isWithinBudget) else { return nil }
         var items = [topic.first]
-        var message: NotificationMessage = topic.first.content.message
+        var message = topic.first.content.message
         if let zone = policy.readerZone {
             // The topics are sorted, so all that follow a past one are past too.
             let covered = urgency == .past ? topics.filter(isWithinBudget).map(\.topic) : [topic]
@@ -221,7 +221,7 @@ struct NotificationQueue {
             let together = silences.filter {
                 $0.silentRule == topic.silentRule && $0.last.content.saysActive == topic.last.content.saysActive
             }
-            let areSeveral: Bool = together.count > 1 || together.first?.last.content.notes.digest.otherSensors ?? 0 > 0
+            let areSeveral = together.count > 1 || together.first?.last.content.notes.digest.otherSensors ?? 0 > 0
             (items, message) =
                 areSeveral ? digest.message(aboutSilences: together) : digest.message(about: covered)
         }

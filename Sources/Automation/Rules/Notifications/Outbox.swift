@@ -19,8 +19,8 @@ struct Outbox: Sendable {
     static func isNotified(_ notifier: DutyID, of alarm: ActiveAlarm, _ index: FactIndex, _ rules: RuleSet) -> Bool {
         if index.has(.withheld, alarm.key) { return false }
         if alarm.notifiers.contains(notifier) { return true }
-        var names: [String] = alarm.notifierNames
-        if let rule: AlarmRule = rules.alarms.first(where: { $0.duty == alarm.key.duty })?.rule {
+        var names = alarm.notifierNames
+        if let rule = rules.alarms.first(where: { $0.duty == alarm.key.duty })?.rule {
             names += rule.notify
             if index.has(.escalated, alarm.key) { names += rule.escalation }
         }
@@ -35,13 +35,13 @@ struct Outbox: Sendable {
         _ notifiers: [DutyID], _ content: NotificationMessage, about alarm: AlarmKey?, faults: [Fault] = [],
         notes: NotificationNotes = NotificationNotes(), _ step: inout Step
     ) {
-        var message: NotificationMessage = content
+        var message = content
         message.gateway = step.name
         message.site = step.rules.siteName
         message.time = step.wall
         message.id = step.facts.set.nextID(origin: step.run).description
         message.text = message.senderPrefix + content.text
-        var hints: DigestHints = notes.digest
+        var hints = notes.digest
         hints.isFlapping = alarm != nil && isFlapping(message, step)
 
         func add(for duty: DutyID, _ notifier: RuleSet.Notifier?, fallbackFor primary: String? = nil) {
@@ -54,13 +54,13 @@ struct Outbox: Sendable {
         }
 
         for duty in notifiers {
-            let ofPeer: RuleSet.Notifier? = step.rules.notifiersOfPeers.first { $0.duty == duty }
+            let ofPeer = step.rules.notifiersOfPeers.first { $0.duty == duty }
             // Nothing waits for a board that may never return.
             if ofPeer != nil, !step.duties.isOffered(duty) { continue }
-            let notifier: RuleSet.Notifier? = step.rules.notifier(duty) ?? ofPeer
+            let notifier = step.rules.notifier(duty) ?? ofPeer
             add(for: duty, notifier)
-            guard let name: String = notifier?.name else { continue }
-            let fallbacks: [RuleSet.Notifier] = step.rules.notifiers.filter { $0.policy.fallback?.primary == name }
+            guard let name = notifier?.name else { continue }
+            let fallbacks = step.rules.notifiers.filter { $0.policy.fallback?.primary == name }
             for fallback in fallbacks where !notifiers.contains(fallback.duty) {
                 add(for: fallback.duty, fallback, fallbackFor: name)
             }
@@ -70,8 +70,8 @@ struct Outbox: Sendable {
     /// Returns `true` if the history has many recent beginnings of the message's alarm. A reminder never flaps.
     private static func isFlapping(_ message: NotificationMessage, _ step: Step) -> Bool {
         guard message.activeSince == nil else { return false }
-        let beginnings: Int = step.index.events.suffix(AlarmHandling.historyLimit).count { entry, event in
-            let isSameAlarm: Bool = event.alarm == message.alarm && event.series == message.series
+        let beginnings = step.index.events.suffix(AlarmHandling.historyLimit).count { entry, event in
+            let isSameAlarm = event.alarm == message.alarm && event.series == message.series
             return isSameAlarm && event.isBeginning && step.age(of: entry) < flappingTime
         }
         return beginnings >= flappingCount
@@ -81,14 +81,14 @@ struct Outbox: Sendable {
 
     /// Counts a delivered message for the budget, and removes its copies from the fallbacks.
     static func recordDelivered(_ notifications: [SiteNotification], _ step: inout Step) {
-        guard let first: SiteNotification = notifications.first else { return }
+        guard let first = notifications.first else { return }
         if step.rules.notifier(first.notifier)?.policy.budget != nil { step.add(.budgetUse(notifier: first.notifier)) }
         guard step.index.mayHaveFallbackCopies else { return }
-        let ids: Set<String?> = Set(notifications.map(\.message.id))
+        let ids = Set(notifications.map(\.message.id))
         let copies = step.index.pending.filter { _, copy in
             guard copy.message.fallbackFor == first.notifierName, ids.contains(copy.message.id) else { return false }
             // Whoever has got an alarm from the fallback also gets its end there.
-            let hasGotAlarm: Bool = step.index.sent.contains {
+            let hasGotAlarm = step.index.sent.contains {
                 $0.content.saysActive && $0.content.concernsSame(as: copy)
             }
             return copy.isReminder || !hasGotAlarm
@@ -99,11 +99,11 @@ struct Outbox: Sendable {
     /// Returns `true` for the waiting beginning of an alarm whose end people have got already. That happens when the
     /// parts of a partition meet again. Within one part, the notifications about an alarm are sent in their order.
     static func isOvertaken(_ item: FactIndex.Item<SiteNotification>, _ index: FactIndex) -> Bool {
-        guard let key: AlarmKey = item.content.alarm, item.content.saysActive, item.entry.isTimeTrusted,
+        guard let key = item.content.alarm, item.content.saysActive, item.entry.isTimeTrusted,
             !index.sent.isEmpty, index.alarm(key) == nil
         else { return false }
         return index.sent.contains { entry, sent in
-            let isEndByPeer: Bool = !sent.saysActive && entry.author != item.entry.author
+            let isEndByPeer = !sent.saysActive && entry.author != item.entry.author
             guard isEndByPeer, sent.concernsSame(as: item.content), entry.isTimeTrusted, let time = sent.message.time
             else { return false }
             // A failed attempt also leaves a record. The end is only known to be delivered once it has left the queue.
@@ -124,17 +124,17 @@ struct Outbox: Sendable {
     }
 
     private mutating func reviewWaiting(_ step: inout Step) {
-        let surplus: Set<FactSet.EntryID> = Set(QueueLimit.surplus(among: step.index.pending).map(\.entry.id))
+        let surplus = Set(QueueLimit.surplus(among: step.index.pending).map(\.entry.id))
         for (entry, notification) in step.index.pending {
-            let hasLostNotifier: Bool = step.isRemoved(notifier: notification.notifier, of: entry)
-            let isSurplus: Bool = surplus.contains(entry.id) && step.isResponsible(for: entry.author)
+            let hasLostNotifier = step.isRemoved(notifier: notification.notifier, of: entry)
+            let isSurplus = surplus.contains(entry.id) && step.isResponsible(for: entry.author)
             guard hasLostNotifier || isSurplus else { continue }
             step.remove([entry])
-            guard hasLostNotifier, let successor: RuleSet.Notifier = Self.successor(for: notification, step) else {
+            guard hasLostNotifier, let successor = Self.successor(for: notification, step) else {
                 lost += 1
                 continue
             }
-            var moved: SiteNotification = notification
+            var moved = notification
             moved.notifier = successor.duty
             moved.notifierName = successor.name
             // The successor gets the faults that last as new ones.
@@ -168,12 +168,12 @@ struct Outbox: Sendable {
     }
 
     private static func budgetProblem(of notifier: RuleSet.Notifier, _ step: Step) -> RuleProblem? {
-        guard let budget: NotifierPolicy.Budget = notifier.policy.budget, step.duties.holds(notifier.duty) else {
+        guard let budget = notifier.policy.budget, step.duties.holds(notifier.duty) else {
             return nil
         }
         let queue = NotificationQueue(
             notifier.duty, rules: step.rules, index: step.index, siteTime: step.siteTime, age: step.age)
-        let waiting: Int = queue.overBudget
+        let waiting = queue.overBudget
         guard waiting > 0 else { return nil }
         return RuleProblem(notifier.name, .budgetUsed(budget, waiting: waiting))
     }

@@ -44,7 +44,7 @@ enum QueueLimit {
     static func joinSilences(_ step: inout Step) {
         guard step.index.pending.count > total else { return }
         let bySubject: [Subject: [Item]] = Dictionary(grouping: step.index.pending) { Subject($0.content) }
-        let single: [Item] = step.index.pending.filter { entry, notification in
+        let single = step.index.pending.filter { entry, notification in
             notification.isJoinableSilence && step.isResponsible(for: entry.author)
                 && bySubject[Subject(notification)]?.count == 1
         }
@@ -55,12 +55,12 @@ enum QueueLimit {
         }
         for group in groups.values.sorted(by: { $0[0].entry.id < $1[0].entry.id }) where group.count > namedSensors + 1
         {
-            let counted: ArraySlice<Item> = group.dropFirst(namedSensors)
-            var joined: SiteNotification = group[group.count - 1].content
-            let sensors: Int = counted.reduce(0) { $0 + 1 + $1.content.notes.digest.otherSensors }
+            let counted = group.dropFirst(namedSensors)
+            var joined = group[group.count - 1].content
+            let sensors = counted.reduce(0) { $0 + 1 + $1.content.notes.digest.otherSensors }
             joined.notes.digest.otherSensors = sensors - 1
             // ``LastNotifications`` would correct what people have last heard of each of these alarms.
-            let subjects: Set<Subject> = Set(counted.map { Subject($0.content) })
+            let subjects = Set(counted.map { Subject($0.content) })
             step.remove((counted + step.index.sent.filter { subjects.contains(Subject($0.content)) }).map(\.entry))
             step.add(.notification(joined))
         }
@@ -72,14 +72,14 @@ enum QueueLimit {
         guard pending.count > earlierEvents else { return [] }
         var subjects: Set<Subject> = []
         let ranked: [(item: Item, importance: Importance)] = pending.reversed().map { item in
-            let notification: SiteNotification = item.content
+            let notification = item.content
             let urgency = NotificationQueue.Urgency(ofActive: notification)
-            let isLatest: Bool = notification.alarm != nil && subjects.insert(Subject(notification)).inserted
+            let isLatest = notification.alarm != nil && subjects.insert(Subject(notification)).inserted
             guard isLatest || !notification.faults.isEmpty else { return (item, .earlier(urgency)) }
             return (item, .current(notification.saysActive ? urgency : .past))
         }
         var counts: [DutyID: Int] = [:]
-        var kept: Int = 0
+        var kept = 0
         return ranked.sorted { $0.importance < $1.importance }.filter { item, importance in
             if case .earlier = importance {
                 counts[item.content.notifier, default: 0] += 1

@@ -58,7 +58,7 @@ package struct RetrySchedule: Sendable {
     package func permits(_ delivery: Delivery, now: Duration) -> Bool {
         guard now >= requestedUntil else { return false }
         guard let failedAt, !delivery.isCritical || delivery.id == lastCritical else { return true }
-        let limit: Duration = delivery.needsQuickRetry ? Self.longestQuickPause : Self.longestPause
+        let limit = delivery.needsQuickRetry ? Self.longestQuickPause : Self.longestPause
         return now - failedAt >= min(Self.pause(after: failures - 1), limit)
     }
 

@@ -36,7 +36,7 @@ struct SiteNotification: Hashable, Sendable {
     func hash(into hasher: inout Hasher) { hasher.combine(box.fields) }
 
     private mutating func change(_ body: (inout Fields) -> Void) {
-        var fields: Fields = box.fields
+        var fields = box.fields
         body(&fields)
         box = Box(fields)
     }

@@ -64,9 +64,9 @@ struct UnconfirmedMessages {
 
     /// Returns the message to send again; `nil` if none is due.
     func next(for responder: Responder, age: (FactSet.Entry) -> Duration) -> Delivery? {
-        let due: Item? = items.first { entry, message in
+        let due = items.first { entry, message in
             guard case .unknown(let signatures) = responder, !message.isOvertaken else { return true }
-            let isNewResponder: Bool = !signatures.allSatisfy(message.signatures.contains)
+            let isNewResponder = !signatures.allSatisfy(message.signatures.contains)
             if isNewResponder { return message.attempts < Self.attemptLimit }
             guard Self.pauses.indices.contains(message.attempts - 1) else { return false }
             return age(entry) >= Self.pauses[message.attempts - 1] && successors(of: message).isEmpty
@@ -76,9 +76,9 @@ struct UnconfirmedMessages {
 
     /// Records who has answered a delivery. Call it for each message that has got an answer.
     func record(_ delivery: Delivery, answeredBy responder: Responder, _ step: inout Step) {
-        let earlierAttempts: [Item] = items.filter { $0.content.message.id == delivery.id }
-        let nextOrder: Int = (items.last?.content.order ?? 0) &+ 1
-        var answered: UnconfirmedMessage =
+        let earlierAttempts = items.filter { $0.content.message.id == delivery.id }
+        let nextOrder = (items.last?.content.order ?? 0) &+ 1
+        var answered =
             earlierAttempts.first?.content
             ?? UnconfirmedMessage(notifier: notifier, notifierName: "", message: delivery.message, order: nextOrder)
         step.remove(earlierAttempts.map(\.entry))
@@ -110,7 +110,7 @@ struct UnconfirmedMessages {
     }
 
     private func keep(_ message: UnconfirmedMessage, _ step: inout Step) {
-        var named: UnconfirmedMessage = message
+        var named = message
         named.notifierName = step.rules.notifier(notifier)?.name ?? ""
         step.add(.unconfirmed(named))
     }

@@ -149,7 +149,7 @@ enum RuleMessage {
                 try Self.state(from: &reader, offset: offset), wantsAnswer: wantsAnswer, sentAt: sentAt + offset)
             return
         }
-        var readings: [Observation] = try reader.list(limit: Self.readingLimit, "readings") { reader in
+        var readings = try reader.list(limit: Self.readingLimit, "readings") { reader in
             let reading = try Observation(
                 source: reader.siteSeries(), value: reader.value(), time: reader.duration() + offset, origin: .peer)
             _ = try reader.list(limit: Self.dutyLimit, "duties") { try $0.duty() }

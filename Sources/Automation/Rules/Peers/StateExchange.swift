@@ -44,7 +44,7 @@ struct StateExchange: Sendable {
     /// has other adjustments, as somebody may have changed a limit while this gateway was off.
     var isWaiting: Bool {
         peers.contains { peer in
-            let differs: Bool = peer.adjustmentDigest.map { $0 != adjustments.digest } ?? false
+            let differs = peer.adjustmentDigest.map { $0 != adjustments.digest } ?? false
             return peer.awaitedUntil != nil || differs && lastStep < adjustments.dueAt
         }
     }

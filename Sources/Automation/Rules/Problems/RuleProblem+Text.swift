@@ -10,10 +10,10 @@ extension RuleProblem {
 
     /// Returns the problem as one sentence.
     func text(_ rules: RuleSet) -> String {
-        let undecided: String = "alarm \(subject) cannot decide: "
-        let control: String = "control \(subject) "
-        let derived: String = "derived \(subject) "
-        let relay: String = "relay \(subject) "
+        let undecided = "alarm \(subject) cannot decide: "
+        let control = "control \(subject) "
+        let derived = "derived \(subject) "
+        let relay = "relay \(subject) "
         switch cause {
         case .alarmLacksLimit(let problem): return undecided + problem.text
         case .alarmLacksCondition(let unknown):
@@ -22,7 +22,7 @@ extension RuleProblem {
         case .alarmLacksNumber(let series): return undecided + "\(series) has a word in place of a number"
 
         case .controlLacksInput(let problem, let device, let hasYielded):
-            let effect: String = hasYielded ? "leaves \(device) to another rule" : "keeps \(device) in its safe state"
+            let effect = hasYielded ? "leaves \(device) to another rule" : "keeps \(device) in its safe state"
             return control + "\(effect): \(problem.text)"
         case .controlLacksRelay(let device, let isOnlyRelay):
             return control + Self.idleness(isOnlyRelay) + "no live gateway has the relay \(device)"
@@ -36,14 +36,14 @@ extension RuleProblem {
             return derived + "\(toleratesGaps ? "lacks an input" : "has no result"), as several boards have \(input)"
         case .inputsMissing(let inputs): return derived + "has no current value of \(inputs.joined(separator: ", "))"
         case .unitsDiffer(let units, let hasResult):
-            let effect: String = hasResult ? "has no unit" : "has no result"
+            let effect = hasResult ? "has no unit" : "has no result"
             return derived + "\(effect), as its inputs have the units \(units.joined(separator: " and "))"
 
         case .relayNotFollowing(let isOn, let obstacle):
             return relay + "should be \(isOn.onOrOff), but \(obstacle.text)"
         case .relayUnrepaired(let failure): return FaultText(rules).sentence(about: failure)
         case .relayReplaced(let isAnswering):
-            let warning: String = isAnswering ? "" : "; it does not answer, and may still be on"
+            let warning = isAnswering ? "" : "; it does not answer, and may still be on"
             return relay + "did not follow in its last run, and was replaced" + warning
         case .relayAbandoned: return relay + "was removed, and may still be on: switch it off at the device"
         case .relayContested: return "something else keeps switching relay \(subject) back"
@@ -53,9 +53,9 @@ extension RuleProblem {
         case .relayOverridden(let isOn, let obstacle):
             return relay + "is held \(isOn.onOrOff) by an override" + (obstacle.map { ", but " + $0.text } ?? "")
         case .relayUnproven(let protections, let unknown):
-            let failure: String =
+            let failure =
                 "\(StopCause.text(of: protections.proof)) did not hold for \(protections.proofTime.text)"
-            let remark: String = unknown.map { " (\($0.text))" } ?? ""
+            let remark = unknown.map { " (\($0.text))" } ?? ""
             return relay + "was stopped, as \(failure)\(remark); \(outlook(pause: protections.retryDelay))"
         case .relayTripped(let trip, let pause):
             return relay + "has tripped (\(trip)); \(outlook(after: TripKind(cause: trip), pause: pause))"
@@ -65,11 +65,11 @@ extension RuleProblem {
             return "\(gateways.joined(separator: ", ")) can switch relay \(subject), and does not know its protections"
 
         case .clocksDisagree(let difference, let gateway):
-            let size: Duration = max(difference, .zero - difference).wholeUnits
+            let size = max(difference, .zero - difference).wholeUnits
             return
                 "the clock of \(subject) is \(size.text) \(difference > .zero ? "ahead of" : "behind") that of \(gateway)"
         case .budgetUsed(let budget, let waiting):
-            let amount: String = "\(budget.messages) in \(budget.period.text)"
+            let amount = "\(budget.messages) in \(budget.period.text)"
             return "notifier \(subject) has used its budget of \(amount); waiting: \(waiting)"
         case .silenced(let end): return "\(subject) is silenced until \(end.iso8601)"
         case .stateTooLarge: return "so many alarms are active that the other gateways no longer learn of them"

@@ -53,10 +53,10 @@ struct DeadManTimer: Sendable {
 
     /// - Parameter known: The knowledge from before this report.
     mutating func receiveState(isOn: Bool, _ known: RelayKnowledge, now: Duration) {
-        let wasStartedByOthers: Bool = isOn && !known.isOnOrStarting
+        let wasStartedByOthers = isOn && !known.isOnOrStarting
         if wasStartedByOthers { forgetRenewal() }
-        let lastOnReport: Duration? = exchange(&reportedOnAt, with: isOn ? now : nil)
-        let isUnexpectedStop: Bool = !isOn && known.unanswered?.isOn != false
+        let lastOnReport = exchange(&reportedOnAt, with: isOn ? now : nil)
+        let isUnexpectedStop = !isOn && known.unanswered?.isOn != false
         guard isUnexpectedStop, let lastOnReport, let length = known.relay.protections.deadManTimer ?? defaultLength
         else { return }
         // Renewals have answers, so a long time without a report means that they have not arrived.
@@ -68,7 +68,7 @@ struct DeadManTimer: Sendable {
 
     /// Returns when the next renewal is due; `nil` if the relay is not on, or has no timer.
     func deadline(_ known: RelayKnowledge, now: Duration) -> Duration? {
-        guard known.level == true, let length: Duration = length(for: known.relay, now: now) else { return nil }
+        guard known.level == true, let length = length(for: known.relay, now: now) else { return nil }
         return renewedAt.map { $0 + length / Self.renewalsPerPeriod } ?? now
     }
 
@@ -84,13 +84,13 @@ struct DeadManTimer: Sendable {
 
     /// Returns the message that is due. Call it only while the relay may stay on.
     mutating func step(_ known: RelayKnowledge, now: Duration) -> Action? {
-        guard let length: Duration = length(for: known.relay, now: now) else { return nil }
-        let isStopping: Bool = known.unanswered?.isOn == false && !known.isAnswerOverdue(now: now)
+        guard let length = length(for: known.relay, now: now) else { return nil }
+        let isStopping = known.unanswered?.isOn == false && !known.isAnswerOverdue(now: now)
         guard known.hasLink, known.level == true, !isStopping, !known.isCatchingUp(now: now) else { return nil }
         if let renewedAt, now - renewedAt < length / Self.renewalsPerPeriod { return nil }
-        let patience: Duration = min(Self.answerTime, length / (2 * Self.renewalsPerPeriod))
-        let isConfirmedOn: Bool = reportedOnAt.map { now - $0 <= patience } == true
-        let hasWaitedEnough: Bool = askedAt.map { now - $0 >= patience } == true
+        let patience = min(Self.answerTime, length / (2 * Self.renewalsPerPeriod))
+        let isConfirmedOn = reportedOnAt.map { now - $0 <= patience } == true
+        let hasWaitedEnough = askedAt.map { now - $0 >= patience } == true
         if isConfirmedOn || hasWaitedEnough {
             noteRenewal(now: now)
             return .renew

@@ -69,8 +69,8 @@ struct DefaultTimer: Sendable {
 
     /// Follows the demand, and returns what must be sent before any state.
     mutating func step(_ decision: RelayDecision?, wishes: [Wish], _ known: RelayKnowledge, now: Duration) -> Action? {
-        let isStopping: Bool = decision?.isOn == false
-        let wasDemanded: Bool = isDemanded
+        let isStopping = decision?.isOn == false
+        let wasDemanded = isDemanded
         isDemanded =
             known.relay.defaultTimer != nil
             && (isStopping ? wasDemanded && known.level != false : wishes.contains(where: \.isOn))
@@ -87,7 +87,7 @@ struct DefaultTimer: Sendable {
             needsProbe = false
             return .send(.cancel(isOn: true))
         }
-        guard mayRun, !isWanted, known.unanswered == nil, let isOn: Bool = known.level else { return nil }
+        guard mayRun, !isWanted, known.unanswered == nil, let isOn = known.level else { return nil }
         if isOn, isStopping { return nil }
         // For a Shelly, the cancellation is an `on`, which would start a relay whose report of off was lost.
         if isOn, reportedOnAt.map({ now - $0 > Self.reportLife }) ?? true {

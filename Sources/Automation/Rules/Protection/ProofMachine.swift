@@ -46,17 +46,17 @@ struct ProofMachine: Sendable {
     /// Checks the proof, at each step while this gateway switches the relay. Returns why the relay must be off; `nil`
     /// if it may run.
     mutating func step(_ known: RelayKnowledge, _ values: CurrentValues, _ step: inout Step) -> StopCause? {
-        let relay: Relay = known.relay
-        let protections: Protections = relay.protections
-        let failures: [FactSet.Entry] = step.records(.unproven, of: relay).map(\.entry)
+        let relay = known.relay
+        let protections = relay.protections
+        let failures = step.records(.unproven, of: relay).map(\.entry)
         guard !protections.proof.isEmpty else {
             step.remove(failures)
             return nil
         }
         evaluate(relay, values, step)
         let lockout: StopCause = .failedProof(protections.proof, pause: protections.retryDelay)
-        let isLockedOut: Bool = failures.contains { entry in
-            guard let pause: Duration = protections.retryDelay else { return true }
+        let isLockedOut = failures.contains { entry in
+            guard let pause = protections.retryDelay else { return true }
             return step.age(of: entry) < pause
         }
         if isLockedOut {
@@ -64,17 +64,17 @@ struct ProofMachine: Sendable {
             return lockout
         }
         // Once the relay is being stopped, a flow may be that of the pump which replaces it.
-        let hasFailed: Bool = count?.whileOn ?? .zero >= protections.proofTime
-        let isStopping: Bool = hasFailed && known.unanswered?.isOn == false
+        let hasFailed = count?.whileOn ?? .zero >= protections.proofTime
+        let isStopping = hasFailed && known.unanswered?.isOn == false
         if known.level != false, !isStopping, isProven(known, step) {
             count = nil
             if known.level == true { step.remove(failures) }
             return nil
         }
-        let wasOn: Bool = count?.wasOn == true
+        let wasOn = count?.wasOn == true
         // A gateway without a link to the relay may have none to the sensor either.
-        let counted: Count = advanceCount(level: known.level, known, countsUnseenTime: known.hasLink, now: step.now)
-        let time: Duration = counted.whileOn + (known.level == nil ? counted.whileUnseen : .zero)
+        let counted = advanceCount(level: known.level, known, countsUnseenTime: known.hasLink, now: step.now)
+        let time = counted.whileOn + (known.level == nil ? counted.whileUnseen : .zero)
         guard time >= protections.proofTime else { return nil }
         guard known.level == false else { return .unproven(protections.proof) }
         guard wasOn else { return nil }
@@ -91,8 +91,8 @@ struct ProofMachine: Sendable {
     private mutating func advanceCount(level: Bool?, _ known: RelayKnowledge, countsUnseenTime: Bool, now: Duration)
         -> Count
     {
-        var counted: Count = count ?? Count(countedAt: now, wasOn: false)
-        let elapsed: Duration = min(now - counted.countedAt, RuleTiming.longestCountedStep)
+        var counted = count ?? Count(countedAt: now, wasOn: false)
+        let elapsed = min(now - counted.countedAt, RuleTiming.longestCountedStep)
         if counted.wasOn, level != nil {
             counted.whileOn += elapsed
         } else if countsUnseenTime {
@@ -107,7 +107,7 @@ struct ProofMachine: Sendable {
     /// Returns `true` if the proof holds by values that are not older than the relay's start.
     private func isProven(_ known: RelayKnowledge, _ step: Step) -> Bool {
         // The sensor may have been faster than the relay's report.
-        let start: Duration = step.now - (known.timeOn(step) ?? .zero) - known.relay.timeout
+        let start = step.now - (known.timeOn(step) ?? .zero) - known.relay.timeout
         return evaluation.isTrue && evaluation.oldest ?? start >= start
     }
 

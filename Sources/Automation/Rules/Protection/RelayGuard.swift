@@ -55,17 +55,17 @@ struct RelayGuard: Sendable {
 
     /// Finds the ``stopCause``. Call it at each step while this gateway switches the relay.
     mutating func update(_ known: RelayKnowledge, _ values: CurrentValues, _ step: inout Step) {
-        let relay: Relay = known.relay
-        let foundOnAt: Duration? = known.foundOnAt(now: step.now)
+        let relay = known.relay
+        let foundOnAt = known.foundOnAt(now: step.now)
         requirements = Evaluation(
             relay.protections.requirements, declaredAge: relay.protections.declaredAge, for: relay,
             isRunning: foundOnAt != nil || known.level == true, foundOnAt: foundOnAt, values, step)
         trips.step(known, &step)
-        if let failedProof: StopCause = proof.step(known, values, &step) {
+        if let failedProof = proof.step(known, values, &step) {
             stopCause = failedProof
-        } else if let failed: Comparison = requirements.failed {
+        } else if let failed = requirements.failed {
             stopCause = .requirement(failed)
-        } else if let unknown: Evaluation.Unknown = requirements.unknown {
+        } else if let unknown = requirements.unknown {
             stopCause = .unknownRequirement(unknown)
         } else {
             stopCause = TripMachine.stopCause(of: relay, step)
@@ -76,10 +76,10 @@ struct RelayGuard: Sendable {
     ///
     /// - Parameter start: Since when this gateway has had the relay.
     func problems(of relay: Relay, since start: Duration, _ step: Step) -> [RuleProblem] {
-        var problems: [RuleProblem] = TripMachine.problems(of: relay, step)
-        if let failedProof: RuleProblem = proof.problem(of: relay, step) { problems.insert(failedProof, at: 0) }
-        guard let unknown: Evaluation.Unknown = requirements.unknown else { return problems }
-        let isStillAwaited: Bool =
+        var problems = TripMachine.problems(of: relay, step)
+        if let failedProof = proof.problem(of: relay, step) { problems.insert(failedProof, at: 0) }
+        guard let unknown = requirements.unknown else { return problems }
+        let isStillAwaited =
             unknown.mayHaveChanged
             || unknown.isUnseen
                 && step.awaitsFirstReading(
@@ -90,9 +90,9 @@ struct RelayGuard: Sendable {
     /// Returns the problem that peers can switch the relay without knowing its protections. Each gateway that knows
     /// them reports it, so that the fault outlasts any one of them.
     static func problemOfPeers(with relay: Relay, _ step: Step) -> RuleProblem? {
-        guard let duty: DutyID = relay.protectionDuty else { return nil }
-        let aware: [String] = step.duties.offerers(of: duty)
-        let unaware: [String] = step.offerers(of: relay.device).filter { !aware.contains($0) }
+        guard let duty = relay.protectionDuty else { return nil }
+        let aware = step.duties.offerers(of: duty)
+        let unaware = step.offerers(of: relay.device).filter { !aware.contains($0) }
         return unaware.isEmpty ? nil : RuleProblem(relay.device, .protectionMissing(gateways: unaware))
     }
 }

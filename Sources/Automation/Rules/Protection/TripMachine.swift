@@ -66,18 +66,18 @@ struct TripMachine: Sendable {
     ///
     /// - Parameter known: The knowledge from before that report.
     mutating func reportTrip(_ cause: String, _ known: RelayKnowledge, _ step: inout Step) {
-        let relay: Relay = known.relay
-        let hasRun: Bool =
+        let relay = known.relay
+        let hasRun =
             switch known.run {
             case .none: false
             case .stopped(let time): step.now - time <= Self.reportTime
             case .mayBeOn: true
             }
-        let isNews: Bool = hasRun && Self.stopCause(of: relay, step) == nil
+        let isNews = hasRun && Self.stopCause(of: relay, step) == nil
         let kind = TripKind(cause: cause)
         voltageTripEndsAt = nil
         if kind == .voltage, hasRun {
-            let wasShort: Bool = startedAt.map { step.now - $0 < Self.recoveryTime } == true
+            let wasShort = startedAt.map { step.now - $0 < Self.recoveryTime } == true
             voltageTrips = wasShort ? voltageTrips + 1 : 1
         }
         switch kind {
@@ -101,7 +101,7 @@ struct TripMachine: Sendable {
     /// Records a trip that is no overload. The count of earlier overloads stays.
     private static func recordUncounted(_ cause: String, of relay: Relay, _ step: inout Step) {
         let recent = step.records(.tripped, of: relay).filter { step.age(of: $0.entry) < memoryTime }
-        if let count: Int = recent.map(\.content.count).max(), count > 0 {
+        if let count = recent.map(\.content.count).max(), count > 0 {
             step.addRecord(.recovered, of: relay, count: count)
         }
         step.addRecord(.tripped, of: relay, detail: cause)
@@ -111,7 +111,7 @@ struct TripMachine: Sendable {
     mutating func reportEnd(of kind: TripKind, _ known: RelayKnowledge, _ step: inout Step) {
         if kind == .energyLimit { mayHaveReachedLimit = false }
         guard kind == .voltage, voltageTrips > 1 else { return Self.endTrip(kind, of: known.relay, &step) }
-        let pause: Duration = Self.firstRestartPause.doubled(voltageTrips - 2, upTo: Self.longestVoltagePause)
+        let pause = Self.firstRestartPause.doubled(voltageTrips - 2, upTo: Self.longestVoltagePause)
         if case .none = known.run { voltageTripEndsAt = voltageTripEndsAt ?? step.now + pause }
     }
 
@@ -130,8 +130,8 @@ struct TripMachine: Sendable {
     /// Counts the running time, and ends the pauses that are over. Call it at each step while this gateway switches the
     /// relay.
     mutating func step(_ known: RelayKnowledge, _ step: inout Step) {
-        let relay: Relay = known.relay
-        if let end: Duration = voltageTripEndsAt, step.now >= end {
+        let relay = known.relay
+        if let end = voltageTripEndsAt, step.now >= end {
             voltageTripEndsAt = nil
             Self.endTrip(.voltage, of: relay, &step)
         }

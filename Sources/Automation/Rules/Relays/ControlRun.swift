@@ -90,10 +90,10 @@ struct ControlRun {
     private mutating func recount(
         _ entry: FactSet.Entry, _ content: ControlPhase, at position: RelayPosition, _ step: Step
     ) {
-        let timeSinceArrival: Duration = step.now - (step.facts.arrival(of: entry.id) ?? step.now)
-        let unwatchedTime: Duration = max(.zero, elapsed - step.facts.watchedAge(of: entry.id, now: step.now))
-        let offTimeBeforeStart: Duration = position.past == .wasOff ? unwatchedTime : .zero
-        let offTimeSince: Duration = min(timeSinceArrival, position.offSince.map { step.now - $0 } ?? .zero)
+        let timeSinceArrival = step.now - (step.facts.arrival(of: entry.id) ?? step.now)
+        let unwatchedTime = max(.zero, elapsed - step.facts.watchedAge(of: entry.id, now: step.now))
+        let offTimeBeforeStart = position.past == .wasOff ? unwatchedTime : .zero
+        let offTimeSince = min(timeSinceArrival, position.offSince.map { step.now - $0 } ?? .zero)
         if offTimeBeforeStart + offTimeSince > Self.tolerance {
             subtract(offTime: offTimeBeforeStart + offTimeSince, from: content)
         } else {
@@ -122,12 +122,12 @@ struct ControlRun {
         of content: ControlPhase, at position: RelayPosition, timeSinceArrival: Duration, unwatchedTime: Duration,
         _ step: Step
     ) {
-        let isOverrun: Bool = phase?.state == .resting
-        let unheard: Duration = relay.isShared ? step.now - step.isolation.heardUntil : .zero
-        let offline: Duration? = isOverrun ? position.lostAt.map { step.now - $0 } : nil
-        let mayStillReport: Bool = timeSinceArrival < Self.longestWait || offline != nil
-        let isAwaited: Bool = position.past == .notKnownYet && unwatchedTime > Self.tolerance && mayStillReport
-        let unreported: Duration = isAwaited ? unwatchedTime + timeSinceArrival : .zero
+        let isOverrun = phase?.state == .resting
+        let unheard = relay.isShared ? step.now - step.isolation.heardUntil : .zero
+        let offline = isOverrun ? position.lostAt.map { step.now - $0 } : nil
+        let mayStillReport = timeSinceArrival < Self.longestWait || offline != nil
+        let isAwaited = position.past == .notKnownYet && unwatchedTime > Self.tolerance && mayStillReport
+        let unreported = isAwaited ? unwatchedTime + timeSinceArrival : .zero
         unheardTime = min(unheard, elapsed)
         elapsed = max(.zero, elapsed - max(unheard, offline ?? .zero, unreported))
         phase = content.advanced(by: elapsed, under: rule)

@@ -52,7 +52,7 @@ struct Controller: Sendable {
     private func compare(for relay: Relay, _ past: Past?, _ values: CurrentValues, _ step: Step) -> Verdict {
         guard let limits = rule.limits, let series = rule.series else { return .withinSchedule }
         guard let on = limits.on.value(in: step.setpoints), let off = limits.off.value(in: step.setpoints) else {
-            let problems: [InputProblem] = [limits.on, limits.off].compactMap { $0.problem(in: step.setpoints) }
+            let problems = [limits.on, limits.off].compactMap { $0.problem(in: step.setpoints) }
             return .noInput(problems[0])
         }
         let sign: Double = limits.raisesValue ? 1 : -1
@@ -67,13 +67,13 @@ struct Controller: Sendable {
         case (.idle(isKnownOff: true), .wait): return .keptValue
         default: break
         }
-        let maximumAge: Duration = values.maximumAge(of: series, declared: rule.declaredAge)
+        let maximumAge = values.maximumAge(of: series, declared: rule.declaredAge)
         switch input.content {
         case .unusable(let problem) where input.isWaiting: return .awaitingInput(problem)
         case .unusable(.mayHaveChanged):
             // It is a fault only if the value would have taken the relay out of its safe state.
-            let isSafeOn: Bool = rule.safeLevel ?? relay.safeLevel
-            let asksForOther: Bool =
+            let isSafeOn = rule.safeLevel ?? relay.safeLevel
+            let asksForOther =
                 input.grace?.permits { isSafeOn ? sign * $0 > sign * off : sign * $0 < sign * on } == true
             let problem: InputProblem = .mayHaveChanged(series: series)
             return asksForOther && step.now >= values.firstValuesDueAt ? .noInput(problem) : .awaitingInput(problem)

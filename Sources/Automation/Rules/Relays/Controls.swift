@@ -77,7 +77,7 @@ struct Controls: Sendable {
             return hasRun ? .running(foundOnAt: chosen.foundOnAt) : nil
         }
         let isSafeOn = rule.safeLevel ?? chosen.relay.safeLevel
-        let mayBeOff: Bool = chosen.level == false || chosen.relay.address?.isOnNetwork == true
+        let mayBeOff = chosen.level == false || chosen.relay.address?.isOnNetwork == true
         return isSafeOn && !hasRun && mayBeOff ? .idle(isKnownOff: chosen.level == false) : nil
     }
 
@@ -143,12 +143,12 @@ struct Controls: Sendable {
 
     /// Returns the problem of a control whose relay is missing, or is switched by a gateway that lacks the control.
     private static func idleness(of rule: ControlRule, on device: String, _ step: Step) -> RuleProblem? {
-        let isOnlyRelay: Bool = rule.devices.count == 1
+        let isOnlyRelay = rule.devices.count == 1
         if step.offerers(of: device).isEmpty, !step.rules.relays.contains(where: { $0.device == device }) {
             return RuleProblem(rule.name, .controlLacksRelay(device, isOnlyRelay: isOnlyRelay))
         }
         let states = step.index.relays.filter { $0.content.device == device && step.isPresent($0.entry.author) }
-        guard let gateway: String = states.first?.entry.author,
+        guard let gateway = states.first?.entry.author,
             states.allSatisfy({ $0.entry.author != step.name && $0.content.wanted == nil })
         else { return nil }
         return RuleProblem(rule.name, .controlUnknown(toGateway: gateway, relay: device, isOnlyRelay: isOnlyRelay))

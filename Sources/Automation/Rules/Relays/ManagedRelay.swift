@@ -54,17 +54,17 @@ struct ManagedRelay: Sendable {
     mutating func permitCommand(_ level: Bool?, partners: [ManagedRelay], _ values: CurrentValues, _ step: Step)
         -> String?
     {
-        let isOn: Bool = level ?? (knowledge.level != true)
+        let isOn = level ?? (knowledge.level != true)
         // A control forbids no command, but undoes it.
-        let facts: RelayDecision.Facts = RelayRequests(self, partners: partners, runs: [], values, step).facts
-        if isOn, let decision: RelayDecision = RelayDecision.decide(facts), decision.forbidsStart {
+        let facts = RelayRequests(self, partners: partners, runs: [], values, step).facts
+        if isOn, let decision = RelayDecision.decide(facts), decision.forbidsStart {
             return decision.cause.refusal(to: relay, overrideRest: Demands.activeOverride(of: relay, step)?.rest)
         }
         if relay.protections.isEmpty { return nil }
         if protection.stopCause == nil, let hold = RelayGate(of: self, partners: partners).hold(isOn: isOn, step) {
             return hold.refusal
         }
-        let changesNothing: Bool = knowledge.level == isOn && knowledge.unanswered == nil
+        let changesNothing = knowledge.level == isOn && knowledge.unanswered == nil
         guard level != nil, !changesNothing else { return nil }
         knowledge.noteSent(isOn: isOn, now: step.now)
         // A verb of the user's own may lack the timer.
@@ -76,13 +76,13 @@ struct ManagedRelay: Sendable {
 
     /// Follows what the peer shows, so that this gateway can take over. Returns a problem that has outlasted its turn.
     mutating func followPeers(_ values: CurrentValues, _ step: inout Step) -> RuleProblem? {
-        let states: [RelayState] = step.index.relays.filter { entry, state in
+        let states = step.index.relays.filter { entry, state in
             state.device == relay.device && entry.author != step.name && step.isPresent(entry.author)
         }.map(\.content)
         knowledge.followPeers(states, step)
         protection.follow(levelAtPeer: states.undisputedLevel, knowledge, values, step)
         series.leaveToPeer()
-        if let line: RelayAudit = drive.leaveToPeer(states, knowledge) { step.directives.append(.audit(line)) }
+        if let line = drive.leaveToPeer(states, knowledge) { step.directives.append(.audit(line)) }
         publish(nil, &step)
         return drive.problem(knowledge, now: step.now)
     }
@@ -95,7 +95,7 @@ struct ManagedRelay: Sendable {
         protection.update(knowledge, values, &step)
         Demands.expireOverrides(of: relay, &step)
         if Switchings.reconcile(relay, confirmedLevel: drive.confirmedLevel, &step) { drive.forgetConfirmedLevel() }
-        var lostLevel: Bool? = knowledge.takeLostLevel()
+        var lostLevel = knowledge.takeLostLevel()
         if protection.deadManTimer.takeExpiry() {
             drive.forgetConfirmedLevel()
             lostLevel = lostLevel ?? true
@@ -109,7 +109,7 @@ struct ManagedRelay: Sendable {
     /// Returns why a protection keeps the relay off; `nil` if none does. Of two interlocked relays that are both on,
     /// the later one stops.
     func stopCause(beside partners: [ManagedRelay], _ step: Step) -> StopCause? {
-        if let cause: StopCause = protection.stopCause { return cause }
+        if let cause = protection.stopCause { return cause }
         guard knowledge.level == true else { return nil }
         return partners.first { $0.hasStarted(before: relay, step) }.map { .interlock(partner: $0.relay.device) }
     }
@@ -124,7 +124,7 @@ struct ManagedRelay: Sendable {
     /// Returns the interlocked relay for which this one must get an `off`. A relay that answers no question can only
     /// confirm a state.
     func partnerNeedingOff(now: Duration) -> String? {
-        let isUncertain: Bool = knowledge.level != true && !knowledge.isConfirmedOff
+        let isUncertain = knowledge.level != true && !knowledge.isConfirmedOff
         return isUncertain && knowledge.isQuestionOverdue(now: now) ? waitingPartner : nil
     }
 
@@ -136,7 +136,7 @@ struct ManagedRelay: Sendable {
         } else {
             state = drive.isFaulty(knowledge, now: step.now) ? .notFollowing : .available
         }
-        let knownSince: Duration? = knowledge.level == nil ? nil : knowledge.levelKnownSince
+        let knownSince = knowledge.level == nil ? nil : knowledge.levelKnownSince
         return Rotation.Candidate(
             relay: relay, state: state, level: knowledge.level, timeInReach: step.now - (knownSince ?? step.now),
             foundOnAt: knowledge.foundOnAt(now: step.now), position: knowledge.position)
@@ -151,24 +151,24 @@ struct ManagedRelay: Sendable {
         _ values: CurrentValues, _ step: inout Step
     ) -> (problems: [RuleProblem], waitsForPartner: Bool) {
         let requests = RelayRequests(self, partners: partners, runs: runs, values, step)
-        let decision: RelayDecision? = RelayDecision.decide(requests.facts)
+        let decision = RelayDecision.decide(requests.facts)
         var goal: RelayDrive.Goal?
-        var isDoubted: Bool = false
+        var isDoubted = false
         if let decision, !requests.facts.awaitsOwnRecovery {
-            let verdict: RelayGate.Verdict? = RelayGate(of: self, partners: partners).verdict(
+            let verdict = RelayGate(of: self, partners: partners).verdict(
                 on: decision, requests, peersDifferSince: peersDifferSince, step)
             goal = verdict.map { requests.goal(for: decision, gate: $0, step) }
             isDoubted = verdict == nil
         }
-        let problemsOfRequests: [RuleProblem] = requests.record(decision, &step)
+        let problemsOfRequests = requests.record(decision, &step)
         isWantedOff = decision?.isOn == false
         updateDefaultTimer(for: decision, wishes: requests.facts.wishes, &step)
-        let actions: [RelayDrive.Action] = drive.pursue(
+        let actions = drive.pursue(
             goal, &knowledge, run: step.run, hasNetwork: step.isolation.isInTouch, now: step.now)
         for action in actions { perform(action, for: decision, requests, &switchings, &step) }
         askIfUncertain(isAddressed: actions.contains(where: \.getsAnswer), &step)
         renewTimer(&step)
-        let shownObstacle: RelayObstacle? = isDoubted ? .held(.peerMayKnowBetter) : obstacle
+        let shownObstacle = isDoubted ? .held(.peerMayKnowBetter) : obstacle
         return (
             problems: report(decision, shownObstacle, adding: problemsOfRequests, &step),
             waitsForPartner: obstacle != nil && goal?.gate.hold?.waitsForPartner == true
@@ -215,11 +215,11 @@ struct ManagedRelay: Sendable {
         guard knowledge.hasLink else { return }
         let isDue: Bool
         if relay.protections.isEmpty {
-            let hasHadItsTime: Bool = step.now - addedAt >= Self.firstReportTime
+            let hasHadItsTime = step.now - addedAt >= Self.firstReportTime
             isDue = knowledge.level == nil && knowledge.questions == nil && hasHadItsTime
         } else {
-            let isUncertain: Bool = knowledge.level == nil || knowledge.isAnswerOverdue(now: step.now)
-            let wasJustAsked: Bool =
+            let isUncertain = knowledge.level == nil || knowledge.isAnswerOverdue(now: step.now)
+            let wasJustAsked =
                 knowledge.questions.map { step.now - $0.upperBound < Self.questionInterval } == true
             isDue = isUncertain && !wasJustAsked
         }
@@ -258,9 +258,9 @@ struct ManagedRelay: Sendable {
         if let decision, case .override = decision.cause {
             problems.append(RuleProblem(relay.device, .relayOverridden(isOn: decision.isOn, obstacle)))
         }
-        let replacement: RuleProblem? = Rotation.reviewReplacement(of: relay, level: knowledge.level, &step)
+        let replacement = Rotation.reviewReplacement(of: relay, level: knowledge.level, &step)
         problems += others + protection.problems(of: relay, since: addedAt, step)
-        if let problem: RuleProblem = drive.problem(knowledge, now: step.now) ?? replacement {
+        if let problem = drive.problem(knowledge, now: step.now) ?? replacement {
             problems.append(problem)
         }
         let state = RelayState(

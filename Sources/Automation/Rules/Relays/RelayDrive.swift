@@ -130,18 +130,18 @@ struct RelayDrive: Sendable {
     mutating func receive(_ news: RelayReport, _ known: inout RelayKnowledge, now: Duration) {
         switch news {
         case .state(let isOn):
-            let wasAbsent: Bool = known.answers.awaitedSince.map { now - $0 > RuleTiming.relayPatience } ?? false
+            let wasAbsent = known.answers.awaitedSince.map { now - $0 > RuleTiming.relayPatience } ?? false
             // A relay that is back need not wait for the timeout of an attempt that it never got. After an absence,
             // that includes the first attempt of a new holder.
-            let mayHaveCrossedAttempt: Bool = pursuit?.attempts == 1 && pursuit?.lastAnswer == nil
+            let mayHaveCrossedAttempt = pursuit?.attempts == 1 && pursuit?.lastAnswer == nil
             if known.report == .unknown, wasAbsent || !mayHaveCrossedAttempt { pursuit?.retry(at: now) }
             // Its absence says nothing about whether it obeys, so it gets the time for one attempt.
-            if wasAbsent, let since: Duration = pursuit?.since {
+            if wasAbsent, let since = pursuit?.since {
                 pursuit?.since = max(since, now - max(RuleTiming.relayPatience - known.relay.timeout, .zero))
             }
             if case .refused = pursuit?.lastAnswer { known.noteBackInReach(now: now) }
             takeover.receiveReport()
-            if let wanted: Pursuit = pursuit, wanted.attempts > 0, wanted.isOn != isOn {
+            if let wanted = pursuit, wanted.attempts > 0, wanted.isOn != isOn {
                 pursuit?.lastAnswer = .otherLevel
                 pursuit?.stage = .ineffective
             }
@@ -177,14 +177,14 @@ struct RelayDrive: Sendable {
     /// - Parameter states: What peers show of the relay. There is none during a takeover.
     mutating func leaveToPeer(_ states: [RelayState], _ known: RelayKnowledge) -> RelayAudit? {
         if known.relay.canBeAsked { takeover.follow(states) }
-        var failure: Failure? = handedOverFailure
+        var failure = handedOverFailure
         if let pursuit, pursuit.attempts > 0, pursuit.postponedAt == nil, let obstacle = obstacle(known) {
             failure = Failure(isOn: pursuit.isOn, since: pursuit.since, obstacle: obstacle)
         }
         confirmedLevel = nil
-        let end: RelayAudit? = abandon(known.relay)
+        let end = abandon(known.relay)
         guard let failure, known.answers.awaitedSince != nil else { return end }
-        let peersFailToo: Bool = states.allSatisfy { $0.obstacle != nil && $0.wanted == failure.isOn }
+        let peersFailToo = states.allSatisfy { $0.obstacle != nil && $0.wanted == failure.isOn }
         if peersFailToo { state = .handedOver(failure) }
         return end
     }
@@ -198,7 +198,7 @@ struct RelayDrive: Sendable {
     mutating func pursue(_ wanted: Goal?, _ known: inout RelayKnowledge, run: UInt64, hasNetwork: Bool, now: Duration)
         -> [Action]
     {
-        var goal: Goal? = wanted
+        var goal = wanted
         var actions: [Action] = []
         if goal?.isOn == false { takeover.end() }
         if takeover.takeAnswer(), known.reportedLevel == true, goal?.gate.hold == nil { goal?.gate = .unlessReported }
@@ -208,11 +208,11 @@ struct RelayDrive: Sendable {
         }
         guard let goal, goal.maintains || !goal.unconfirmed.isEmpty else {
             confirmedLevel = nil
-            if let end: RelayAudit = abandon(known.relay) { actions.append(.audit(end)) }
+            if let end = abandon(known.relay) { actions.append(.audit(end)) }
             return actions
         }
-        let failedSince: Duration? = beginningOfFailure(towards: goal, known)
-        if pursuit?.isOn != goal.isOn, let end: RelayAudit = abandon(known.relay) { actions.append(.audit(end)) }
+        let failedSince = beginningOfFailure(towards: goal, known)
+        if pursuit?.isOn != goal.isOn, let end = abandon(known.relay) { actions.append(.audit(end)) }
         adopt(goal, failedSince: failedSince, known, run: run, now: now)
         guard let pursuit else {
             restorations.stateLasts(now: now)
@@ -232,7 +232,7 @@ struct RelayDrive: Sendable {
     /// or because its duty has returned.
     private func beginningOfFailure(towards goal: Goal, _ known: RelayKnowledge) -> Duration? {
         if let pursuit, known.report == .unknown { return pursuit.since }
-        guard let failure: Failure = handedOverFailure, failure.isOn == goal.isOn else { return nil }
+        guard let failure = handedOverFailure, failure.isOn == goal.isOn else { return nil }
         return failure.since
     }
 
@@ -240,13 +240,13 @@ struct RelayDrive: Sendable {
     private mutating func adopt(
         _ goal: Goal, failedSince: Duration?, _ known: RelayKnowledge, run: UInt64, now: Duration
     ) {
-        let earlier: Goal? = exchange(&lastGoal, with: goal)
-        let hasNewDemand: Bool = goal.unconfirmed.contains { earlier?.unconfirmed.contains($0) != true }
-        let hasNewOverride: Bool = goal.override != nil && goal.override != earlier?.override
-        let isNew: Bool = confirmedLevel != goal.isOn || hasNewDemand
+        let earlier = exchange(&lastGoal, with: goal)
+        let hasNewDemand = goal.unconfirmed.contains { earlier?.unconfirmed.contains($0) != true }
+        let hasNewOverride = goal.override != nil && goal.override != earlier?.override
+        let isNew = confirmedLevel != goal.isOn || hasNewDemand
         if isNew || hasNewOverride { restorations = Restorations() }
         if pursuit == nil, isNew || known.report != .fresh(isOn: goal.isOn) {
-            let isLost: Bool = !isNew && known.report == .fresh(isOn: !goal.isOn)
+            let isLost = !isNew && known.report == .fresh(isOn: !goal.isOn)
             if isLost { restorations.stateLost() }
             pursuitCount += 1
             pursuit = Pursuit(
@@ -278,8 +278,8 @@ struct RelayDrive: Sendable {
         -> [Action]
     {
         assert(current.isOn == goal.isOn, "relay \(known.relay.device) pursues another state than its goal")
-        let relay: Relay = known.relay
-        var dueAt: Duration = current.nextAttempt
+        let relay = known.relay
+        var dueAt = current.nextAttempt
         if case .pausing(let since) = current.stage {
             dueAt = since + restorations.pause(before: goal.decision, safeLevel: relay.safeLevel)
         }
@@ -296,7 +296,7 @@ struct RelayDrive: Sendable {
         }
         known.noteAttempt(isOn: goal.isOn, mayWork: current.stage != .ineffective, now: now)
         if confirmedLevel != goal.isOn { confirmedLevel = nil }
-        let pause: Duration = relay.timeout.doubled(current.attempts, upTo: Self.longestRetryPause)
+        let pause = relay.timeout.doubled(current.attempts, upTo: Self.longestRetryPause)
         pursuit?.stage = .sent
         pursuit?.attempts += 1
         pursuit?.nextAttempt = now + max(relay.timeout, pause)
@@ -313,13 +313,13 @@ struct RelayDrive: Sendable {
     /// Returns why the wanted state is not confirmed; `nil` if it is.
     func obstacle(_ known: RelayKnowledge) -> RelayObstacle? {
         guard let pursuit else { return nil }
-        if let reason: String = known.linkProblem { return .noLink(reason) }
-        if let hold: RelayHold = pursuit.hold { return .held(hold) }
+        if let reason = known.linkProblem { return .noLink(reason) }
+        if let hold = pursuit.hold { return .held(hold) }
         switch pursuit.lastAnswer {
         case .otherLevel: return .reportsOtherLevel(isOn: !pursuit.isOn)
         case .refused(let reason): return .refused(reason)
         case nil:
-            let owesNothing: Bool = pursuit.attempts == 0 && known.reportedLevel != nil && !takeover.awaitsAnswer
+            let owesNothing = pursuit.attempts == 0 && known.reportedLevel != nil && !takeover.awaitsAnswer
             return owesNothing ? .switchedByOthers : .noAnswer
         }
     }
@@ -338,7 +338,7 @@ struct RelayDrive: Sendable {
     /// `true` if the dead man's timer may be restarted. It may not while the relay must go off and nothing but itself
     /// is in the way, or while a peer may have stopped it.
     var mayRenewTimer: Bool {
-        let isStopping: Bool = pursuit?.isOn == false && pursuit?.hold == nil
+        let isStopping = pursuit?.isOn == false && pursuit?.hold == nil
         return !isStopping && !takeover.awaitsAnswer
     }
 
@@ -351,8 +351,8 @@ struct RelayDrive: Sendable {
     /// Returns the problem of a relay that does not reach its state, or keeps losing it.
     func problem(_ known: RelayKnowledge, now: Duration) -> RuleProblem? {
         // The device's own attempts after a trip are part of that fault.
-        let hasTripped: Bool = if case .protection(.trip) = lastGoal?.decision.cause { true } else { false }
-        let follows: Bool = confirmedLevel != nil && known.reportedLevel != nil
+        let hasTripped = if case .protection(.trip) = lastGoal?.decision.cause { true } else { false }
+        let follows = confirmedLevel != nil && known.reportedLevel != nil
         if restorations.isContested, follows, !hasTripped { return RuleProblem(known.relay.device, .relayContested) }
         return lastingFailure(known, now: now).map {
             RuleProblem(known.relay.device, .relayNotFollowing(wantedOn: $0.isOn, $0.obstacle))
@@ -360,11 +360,11 @@ struct RelayDrive: Sendable {
     }
 
     private func lastingFailure(_ known: RelayKnowledge, now: Duration) -> Failure? {
-        var failure: Failure? = handedOverFailure
-        if let pursuit, let obstacle: RelayObstacle = obstacle(known) {
-            var since: Duration = max(pursuit.postponedAt ?? pursuit.since, pursuit.since)
+        var failure = handedOverFailure
+        if let pursuit, let obstacle = obstacle(known) {
+            var since = max(pursuit.postponedAt ?? pursuit.since, pursuit.since)
             // The duty of a polled relay wanders while no board reaches it, and each holder begins a new pursuit.
-            if known.relay.isPolled, let awaited: Duration = known.answers.awaitedSince { since = min(since, awaited) }
+            if known.relay.isPolled, let awaited = known.answers.awaitedSince { since = min(since, awaited) }
             failure = Failure(isOn: pursuit.isOn, since: since, obstacle: obstacle)
         }
         guard let failure, now - failure.since > max(RuleTiming.relayPatience, known.relay.timeout) else { return nil }

@@ -48,19 +48,19 @@ struct RelayGate {
         case .rule where requests.awaitsRunOfPeer: return nil
         default: break
         }
-        let bases: [Wish.Basis] = requests.supporters(of: decision).map(\.basis)
-        let leavesSafeState: Bool = decision.isOn != relay.safeLevel
+        let bases = requests.supporters(of: decision).map(\.basis)
+        let leavesSafeState = decision.isOn != relay.safeLevel
         if relay.isShared, leavesSafeState, Self.mayBeOutdated(bases, step) { return nil }
-        let restsOnKeptValues: Bool = !bases.isEmpty && bases.allSatisfy { $0 == .keptValue }
+        let restsOnKeptValues = !bases.isEmpty && bases.allSatisfy { $0 == .keptValue }
         if decision.isOn, restsOnKeptValues || managed.protection.requirements.usesKeptValue {
             // A value from before an outage may keep the relay on, but must not start it.
             if known.stays(true) { return .unlessReported }
             return .held(.needsReportOrCurrentValue(hasEverReported: known.levelKnownSince != nil))
         }
-        if let hold: RelayHold = hold(isOn: decision.isOn, step) { return .held(hold) }
+        if let hold = hold(isOn: decision.isOn, step) { return .held(hold) }
         if expectsPeers(step) { return .held(.peerMayKnowBetter) }
         // While a site file spreads, a second holder may stop the relay at the same moment.
-        let isFileSpreading: Bool = peersDifferSince.map { step.now - $0 < Self.spreadTime } == true
+        let isFileSpreading = peersDifferSince.map { step.now - $0 < Self.spreadTime } == true
         if decision.isOn, !known.stays(true), isFileSpreading { return .held(.peerMayKnowBetter) }
         if decision.isOn, known.stays(true), relay.protections.minimumOff > .zero { return .unlessReported }
         return !bases.isEmpty && requests.runs.contains(where: \.awaitsReport) ? .afterQuestion : .open
@@ -78,7 +78,7 @@ struct RelayGate {
     /// Returns `true` while the relay must wait for peers. A board whose cable returns often reaches a shared relay
     /// before its peers, and must not undo what they have switched.
     private func expectsPeers(_ step: Step) -> Bool {
-        guard relay.isShared, let time: Duration = known.reachableSince else { return false }
+        guard relay.isShared, let time = known.reachableSince else { return false }
         return step.isolation.expectsPeers(afterReturnAt: time)
     }
 
@@ -92,43 +92,43 @@ struct RelayGate {
     }
 
     private func holdOfStart(_ step: Step) -> RelayHold? {
-        let rest: Duration = relay.protections.minimumOff - known.timeOff(step)
+        let rest = relay.protections.minimumOff - known.timeOff(step)
         if rest > .zero {
             return known.level == false ? .minimumTime(isOn: false, rest: rest) : .minimumOffWithoutReport(rest: rest)
         }
-        let requirements: Evaluation = managed.protection.requirements
-        if let doubted: Comparison = requirements.doubted { return .requirementDoubted(doubted) }
-        if relay.isShared, let time: Duration = requirements.oldest, step.isolation.mayLackValues(after: time) {
+        let requirements = managed.protection.requirements
+        if let doubted = requirements.doubted { return .requirementDoubted(doubted) }
+        if relay.isShared, let time = requirements.oldest, step.isolation.mayLackValues(after: time) {
             return .peerMayKnowBetter
         }
         return relay.protections.interlock.lazy.compactMap { holdOfInterlock(with: $0, step) }.first
     }
 
     private func holdOfStop(_ step: Step) -> RelayHold? {
-        let minimumOn: Duration = relay.protections.minimumOn
-        if let time: Duration = known.timeOn(step), time < minimumOn {
+        let minimumOn = relay.protections.minimumOn
+        if let time = known.timeOn(step), time < minimumOn {
             return .minimumTime(isOn: true, rest: minimumOn - time)
         }
         guard minimumOn > .zero else { return nil }
         // The relay may have just started: by an `on` that it has not answered yet, or by a peer while this gateway had
         // no network.
-        let isStarting: Bool = known.unanswered?.isOn == true && !known.isAnswerOverdue(now: step.now)
+        let isStarting = known.unanswered?.isOn == true && !known.isAnswerOverdue(now: step.now)
         // When the network returns, the first poll must come before the first write. A needless `off` over MQTT would
         // wait in its connection, and arrive then too.
-        let couldCrossPeer: Bool = relay.isPolled || relay.isShared && !known.mayBeOn
-        let awaitsNetwork: Bool = couldCrossPeer && !step.isolation.isInTouch
-        let awaitsReport: Bool = known.level == nil && (awaitsNetwork || !known.isQuestionOverdue(now: step.now))
+        let couldCrossPeer = relay.isPolled || relay.isShared && !known.mayBeOn
+        let awaitsNetwork = couldCrossPeer && !step.isolation.isInTouch
+        let awaitsReport = known.level == nil && (awaitsNetwork || !known.isQuestionOverdue(now: step.now))
         return isStarting || awaitsReport ? .minimumOnWithoutReport : nil
     }
 
     private func holdOfInterlock(with name: String, _ step: Step) -> RelayHold? {
-        guard let partner: ManagedRelay = partners.first(where: { $0.relay.device == name }) else {
+        guard let partner = partners.first(where: { $0.relay.device == name }) else {
             return .partnerUnconfirmed(name)
         }
         if partner.knowledge.isOnOrStarting { return .partnerIsOn(name, isStopping: partner.isWantedOff) }
         guard partner.knowledge.isConfirmedOff else { return .partnerUnconfirmed(name) }
-        let pause: Duration = max(relay.protections.interlockPause, partner.relay.protections.interlockPause)
-        let rest: Duration = pause - partner.knowledge.timeOff(step)
+        let pause = max(relay.protections.interlockPause, partner.relay.protections.interlockPause)
+        let rest = pause - partner.knowledge.timeOff(step)
         return rest > .zero ? .interlockPause(partner: name, rest: rest) : nil
     }
 }

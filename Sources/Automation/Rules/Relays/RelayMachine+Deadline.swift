@@ -6,8 +6,8 @@ extension RelayMachine {
     /// Returns the earliest time at which a relay of this gateway may need a message; `nil` for never.
     func deadline(_ values: CurrentValues, _ step: Step) -> Duration? {
         guard !all.isEmpty else { return nil }
-        let own: [ManagedRelay] = all.filter { step.switches($0.relay) }
-        let ofRelays: Duration? = own.compactMap { $0.deadline(now: step.now) }.min()
+        let own = all.filter { step.switches($0.relay) }
+        let ofRelays = own.compactMap { $0.deadline(now: step.now) }.min()
         return [ofRelays, Self.nextExpiry(among: values, step), Self.nextEndOfPhase(step), Self.nextScheduleEdge(step)]
             .compactMap(\.self).min()
     }
@@ -19,7 +19,7 @@ extension RelayMachine {
             earliest = earliest.orEarlier(values.nextExpiry(of: series, declaredAge: declaredAge, now: step.now))
         }
         for control in step.rules.controls {
-            if let series: String = control.series { add(series, declaredAge: control.declaredAge) }
+            if let series = control.series { add(series, declaredAge: control.declaredAge) }
         }
         for protections in step.rules.relays.map(\.protections) {
             for comparison in protections.comparisons { add(comparison.series, declaredAge: protections.declaredAge) }
@@ -40,7 +40,7 @@ extension RelayMachine {
     /// Returns the next whole second of the wall clock if a control has a schedule, as its periods begin and end there.
     private static func nextScheduleEdge(_ step: Step) -> Duration? {
         guard step.rules.controls.contains(where: { $0.schedule != nil }) else { return nil }
-        let nextSecond: Int64 = (step.wall.rawValue.flooredDivision(by: 1000) + 1) * 1000
+        let nextSecond = (step.wall.rawValue.flooredDivision(by: 1000) + 1) * 1000
         return step.now + .milliseconds(nextSecond - step.wall.rawValue)
     }
 }

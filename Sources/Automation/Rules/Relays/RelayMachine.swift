@@ -48,11 +48,11 @@ struct RelayMachine: Sendable {
         assert(all.map(\.relay) == old.relays, "the relays differ from those of the rules")
         RelayNames.update(&step)
         controls.setRules(after: old, &step)
-        let earlier: [ManagedRelay] = exchange(&all, with: [])
+        let earlier = exchange(&all, with: [])
         for relay in step.rules.relays {
-            let oldPlace: Int? = relay.place(among: old.relays)
+            let oldPlace = relay.place(among: old.relays)
             if oldPlace == nil { RelayRemoval.cancel(for: relay, &step) }
-            var managed: ManagedRelay = oldPlace.map { earlier[$0] } ?? ManagedRelay(relay, step)
+            var managed = oldPlace.map { earlier[$0] } ?? ManagedRelay(relay, step)
             managed.reconfigure(as: relay, now: step.now)
             managed.series = earlier.first { $0.relay.device == relay.device }?.series ?? RelaySeries(relay.device)
             all.append(managed)
@@ -60,9 +60,9 @@ struct RelayMachine: Sendable {
     }
 
     mutating func receive(_ news: RelayReport, of device: String, _ step: inout Step) {
-        guard let place: Int = place(of: device) else { return }
+        guard let place = place(of: device) else { return }
         all[place].receive(news, &step)
-        let relay: Relay = all[place].relay
+        let relay = all[place].relay
         switch news {
         case .state where relay.isShared: step.recordAnswer(at: step.now, isDevice: true)
         case .commanded:
@@ -95,14 +95,14 @@ struct RelayMachine: Sendable {
     ///
     /// - Parameter level: `nil` for a verb whose effect is not known. It counts as a change.
     mutating func permit(_ device: String, level: Bool?, _ values: CurrentValues, _ step: Step) -> String? {
-        guard let place: Int = place(of: device) else { return "its protections are not loaded yet" }
-        let relay: Relay = all[place].relay
+        guard let place = place(of: device) else { return "its protections are not loaded yet" }
+        let relay = all[place].relay
         // Overrides and trips are in the fact set, so any gateway can check them. Protections need the relay's holder.
-        let isHolder: Bool = step.isInformed && step.switches(relay)
+        let isHolder = step.isInformed && step.switches(relay)
         guard relay.protections.isEmpty || isHolder else {
             return "its protections are passing to another gateway; try again"
         }
-        let partners: [ManagedRelay] = partners(of: relay, step)
+        let partners = partners(of: relay, step)
         return all[place].permitCommand(level, partners: partners, values, step)
     }
 
@@ -118,14 +118,14 @@ struct RelayMachine: Sendable {
         }
         problems = []
         presentPeers = step.duties.presentPeers
-        let ofPeers: [RuleProblem] = all.compactMap { RelayGuard.problemOfPeers(with: $0.relay, step) }
+        let ofPeers = all.compactMap { RelayGuard.problemOfPeers(with: $0.relay, step) }
         peersDifferSince = Dictionary(ofPeers.map { ($0.subject, peersDifferSince[$0.subject] ?? step.now) }) { $1 }
-        let own: [Int] = all.indices.filter { step.switches(all[$0].relay) }
+        let own = all.indices.filter { step.switches(all[$0].relay) }
         for place in all.indices where !own.contains(place) {
-            if let problem: RuleProblem = all[place].followPeers(values, &step) { problems.append(problem) }
+            if let problem = all[place].followPeers(values, &step) { problems.append(problem) }
         }
         for place in own { all[place].update(values, &step) }
-        let runs: [ControlRun] = controls.runs(among: own.map { all[$0].candidate(step) }, values, &step)
+        let runs = controls.runs(among: own.map { all[$0].candidate(step) }, values, &step)
         steer(own, runs: runs, values, &step)
         problems += ofPeers
         problems += RelayRemoval.review(&step)
@@ -133,7 +133,7 @@ struct RelayMachine: Sendable {
         problems += controls.problems(step)
         removeStaleEntries(&step)
         return own.compactMap { place in
-            let level: Bool? = all[place].knowledge.level
+            let level = all[place].knowledge.level
             return all[place].series.step(level: level, &step)
         }
     }
@@ -141,11 +141,11 @@ struct RelayMachine: Sendable {
     /// Steers the relays at these places. Those that must stop go first, so that a pump that has failed stops before
     /// its partner starts.
     private mutating func steer(_ places: [Int], runs: [ControlRun], _ values: CurrentValues, _ step: inout Step) {
-        let stopping: [Int] = places.filter { all[$0].protection.stopCause != nil }
+        let stopping = places.filter { all[$0].protection.stopCause != nil }
         var waitingPartners: [String: String] = [:]
         for place in stopping + places.filter({ !stopping.contains($0) }) {
-            let relay: Relay = all[place].relay
-            let partners: [ManagedRelay] = partners(of: relay, step)
+            let relay = all[place].relay
+            let partners = partners(of: relay, step)
             let result = all[place].steer(
                 runs: runs, partners: partners, peersDifferSince: peersDifferSince[relay.device], &switchings, values,
                 &step)
@@ -158,7 +158,7 @@ struct RelayMachine: Sendable {
 
     /// Removes the entries of alarms that have ended, of relays that are removed, and of gateways that are dead.
     private func removeStaleEntries(_ step: inout Step) {
-        let claims: Set<FactSet.EntryID> = Set(step.index.claims.map(\.entry.id))
+        let claims = Set(step.index.claims.map(\.entry.id))
         step.remove(step.index.confirmations.filter { !claims.contains($0.content) }.map(\.entry))
         let states = step.index.relays.filter { entry, state in
             entry.author == step.name ? place(of: state.device) == nil : step.isDead(entry.author)

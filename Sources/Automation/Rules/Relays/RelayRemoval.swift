@@ -30,7 +30,7 @@ enum RelayRemoval {
         for relay in step.rules.relays where relay.place(among: next) == nil {
             // Without a site, the other gateways keep their files.
             let staysWithPeer = relay.isShared && !step.rules.isSite && step.offerers(of: relay.device).count > 1
-            let state: RelayState? = step.index.state(of: relay, at: step.name)
+            let state = step.index.state(of: relay, at: step.name)
             guard !staysWithPeer, needsRelease(relay, state) || isIdle(relay, state) else { continue }
             step.addRecord(.leaving, of: relay)
         }

@@ -29,7 +29,7 @@ struct RelayRequests {
         self.releases = releases.map(\.entry)
         runs = controls.filter { $0.relay.device == relay.device }
         hasControl = !controls.isEmpty
-        let lacksPeers: Bool = step.duties.presentPeers.isEmpty && !step.duties.knownPeers.isEmpty
+        let lacksPeers = step.duties.presentPeers.isEmpty && !step.duties.knownPeers.isEmpty
         awaitsRunOfPeer =
             relay.isShared && lacksPeers && step.now < values.firstValuesDueAt && !runs.isEmpty
             && runs.allSatisfy(\.dependsOnPast)
@@ -53,8 +53,8 @@ struct RelayRequests {
                 return Wish(isOn: relay.safeLevel, source: .blindAlarm(demand.source), basis: .noInput)
             }
             // Only another gateway may have the rule.
-            let declared: Duration? = step.rules.alarms.first { $0.duty == alarm.key.duty }?.rule.declaredAge
-            let age: Duration = values.maximumAge(of: source.series.description, declared: declared)
+            let declared = step.rules.alarms.first { $0.duty == alarm.key.duty }?.rule.declaredAge
+            let age = values.maximumAge(of: source.series.description, declared: declared)
             switch values.state(of: values[source], maximumAge: age, now: step.now) {
             case .current: basis = .alarmValue
             case .uncertain where values[source]?.current?.isUsable == true: basis = .alarmValue
@@ -124,7 +124,7 @@ struct RelayRequests {
             }
             return RuleProblem(relay.device, .relayBlocked(decision.cause))
         case .rule:
-            guard let loser: Wish = facts.decidingWishes.first(where: { $0.isOn != decision.isOn }) else { return nil }
+            guard let loser = facts.decidingWishes.first(where: { $0.isOn != decision.isOn }) else { return nil }
             return RuleProblem(relay.device, .relayConflict(decision, loser: loser.source))
         default: return nil
         }

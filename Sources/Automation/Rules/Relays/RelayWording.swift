@@ -26,7 +26,7 @@ extension RelayDecision.Cause {
     /// - Parameter overrideRest: The time until the relay's override ends; `nil` if it has none.
     func refusal(to relay: Relay, overrideRest: Duration?) -> String {
         if case .protection(let stop) = self { return "it stays off, as " + stop.text }
-        guard let rest: Duration = overrideRest?.roundedUpToSeconds.wholeUnits else {
+        guard let rest = overrideRest?.roundedUpToSeconds.wholeUnits else {
             return "it stays off for " + text
         }
         return "an override holds it off for another \(rest.text) (covey override \(relay.device) --undo)"

@@ -22,7 +22,7 @@ struct Switchings: Sendable {
         let peers = step.duties.presentPeers
         let formerPeers = peersAtLastSwitching.updateValue(peers, forKey: relay.device)
         // Further attempts must not wear the card. But a peer that has left may replace the record.
-        let isRecorded: Bool = earlier.map(\.content) == [record] && earlier[0].id.origin == step.run
+        let isRecorded = earlier.map(\.content) == [record] && earlier[0].id.origin == step.run
         if isRecorded, formerPeers == peers, !isConfirmed { return }
         step.remove(earlier)
         step.add(record)

@@ -50,8 +50,8 @@ struct Takeover: Sendable {
     /// - Parameter hasNetwork: `true` if a peer or another device answers this gateway.
     mutating func scheduleQuestion(to relay: Relay, hasNetwork: Bool, now: Duration) -> Bool {
         // Not every device answers the question of its dialect, and nothing renews its timer meanwhile.
-        var patience: Duration = RuleTiming.takeoverQuestionTime
-        if let timer: Duration = relay.protections.deadManTimer { patience = min(patience, timer / 4) }
+        var patience = RuleTiming.takeoverQuestionTime
+        if let timer = relay.protections.deadManTimer { patience = min(patience, timer / 4) }
         switch state {
         case .due: state = .asked(first: now, last: now)
         case .asked(let first, _) where hasNetwork && now - first >= patience:

@@ -9,10 +9,10 @@ struct UnservedDemands: Sendable {
     /// Removes the obsolete demands, and returns those that have waited too long.
     mutating func serve(_ step: inout Step) -> [RuleProblem] {
         let earlier = exchange(&waiting, with: [:])
-        let confirmed: Set<FactSet.EntryID> = Set(step.index.confirmations.map(\.content))
+        let confirmed = Set(step.index.confirmations.map(\.content))
         var problems: [RuleProblem] = []
         for (entry, demand) in Self.newestDemands(confirmed: confirmed, step) {
-            guard let obstacle: RelayObstacle = Self.obstacle(to: demand, of: entry, step) else { continue }
+            guard let obstacle = Self.obstacle(to: demand, of: entry, step) else { continue }
             if isObsolete(entry, demand, step) {
                 step.remove([entry])
                 continue
@@ -36,11 +36,11 @@ struct UnservedDemands: Sendable {
 
     /// Returns why no gateway serves the demand; `nil` if one does, or if another gateway looks after it.
     private static func obstacle(to demand: Demand, of entry: FactSet.Entry, _ step: Step) -> RelayObstacle? {
-        let offerers: [String] = step.offerers(of: demand.device)
-        if let own: Relay = step.rules.relays.first(where: { $0.device == demand.device }) {
+        let offerers = step.offerers(of: demand.device)
+        if let own = step.rules.relays.first(where: { $0.device == demand.device }) {
             // A gateway that stops offers no duties, and still has its relays.
             guard !own.isShared, !offerers.isEmpty else { return nil }
-            guard let board: String = demand.board else { return offerers.count > 1 ? .ambiguousName : nil }
+            guard let board = demand.board else { return offerers.count > 1 ? .ambiguousName : nil }
             if offerers.contains(board) { return nil }
         } else if !offerers.isEmpty {
             return nil

@@ -96,7 +96,7 @@ struct Backlog: Sendable {
                 let entry = tracks[place].episodes[index]
                 tracks[place].episodes[index].count = 0
                 // The alarm itself tells of a violation that lasts.
-                let number: Double? = present.flatMap {
+                let number = present.flatMap {
                     entry.rule.number(of: $0, states: states(tracks[place].series))
                 }
                 let lasts = entry.isBeyond && number.map { entry.rule.isViolated(by: $0, isActive: true) } ?? false
@@ -149,8 +149,8 @@ struct Backlog: Sendable {
             guard !entry.isBeyond, reading.time - since >= rule.hold else { continue }
             entry.isBeyond = true
             entry.count += 1
-            let word: String? = rule.word(for: reading.value, states: states(reading.series))
-            let measured: Double = word == nil ? value : reading.value.number(comparedWith: []) ?? value
+            let word = rule.word(for: reading.value, states: states(reading.series))
+            let measured = word == nil ? value : reading.value.number(comparedWith: []) ?? value
             entry.last = (AlarmChange.Measurement(value: measured, unit: reading.series.unit, time: reading.time), word)
         }
     }

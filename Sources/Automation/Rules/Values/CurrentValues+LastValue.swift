@@ -12,10 +12,10 @@ extension CurrentValues {
     ///
     /// - Parameter name: `DEVICE/METRIC`, if the caller has it.
     func lastValue(of source: SiteSeries, named name: String? = nil) -> Observation? {
-        let source: SiteSeries = key(of: source)
-        let entry: Entry? = self[name ?? source.series.description].first { $0.board == source.board }
-        let known: Observation? = entry?.lastValue
-        guard !lateReadings.isEmpty, let late: Observation = lateReadings[source] else { return known }
+        let source = key(of: source)
+        let entry = self[name ?? source.series.description].first { $0.board == source.board }
+        let known = entry?.lastValue
+        guard !lateReadings.isEmpty, let late = lateReadings[source] else { return known }
         guard let known, known.origin != .ring || known.hasKnownAge else { return late }
         return late.time > known.time ? late : known
     }
@@ -23,7 +23,7 @@ extension CurrentValues {
 
 extension CurrentValues.Entry {
     fileprivate var lastValue: Observation? {
-        var heard: Observation? = current?.isUsable == true ? current : lastUsable
+        var heard = current?.isUsable == true ? current : lastUsable
         // A confirmation of the same value is no measurement.
         if let dated, heard?.kind.isConfirmation == true, dated.comparedValue == heard?.comparedValue { heard = dated }
         guard let undated, undated.isUsable else { return heard }

@@ -36,7 +36,7 @@ struct CurrentValues: Sendable {
             // A meter that is no longer idle soon says so, and a total must not wait for one that is.
             if newest.value == .number(0), ["W", "kW"].contains(newest.series.unit) { return newest }
             let retainedAt = retained.flatMap { $0.value == newest.value ? $0.at : nil }
-            let isKnown: Bool = newest.origin != .ring || newest.hasKnownAge && isKept(after: newest.time)
+            let isKnown = newest.origin != .ring || newest.hasKnownAge && isKept(after: newest.time)
             guard let time = [isKnown ? newest.time : nil, retainedAt].compactMap(\.self).max() else { return nil }
             return lostAt(after: time) == nil ? newest : nil
         }
@@ -57,8 +57,8 @@ struct CurrentValues: Sendable {
         var newest: Observation? {
             guard let current, let undated else { return current ?? undated }
             // The ring's copy of a reading may overtake it, and has a rounded time.
-            let isCopy: Bool = undated.origin == .ring && undated.value == current.value
-            let margin: Duration = isCopy ? CurrentValues.tolerance : .zero
+            let isCopy = undated.origin == .ring && undated.value == current.value
+            let margin = isCopy ? CurrentValues.tolerance : .zero
             return undated.time > current.time + margin ? undated : current
         }
 
@@ -70,7 +70,7 @@ struct CurrentValues: Sendable {
 
         fileprivate mutating func observe(_ observation: Observation) {
             health.observe(observation, after: current?.value)
-            if let since: Duration = unheardSince, observation.isUsable, observation.time > since {
+            if let since = unheardSince, observation.isUsable, observation.time > since {
                 (unheardSince, hasLostBridge) = (nil, false)
             }
             if observation.kind == .undated {
@@ -93,7 +93,7 @@ struct CurrentValues: Sendable {
                 }
                 dated = observation
                 confirmation = nil
-            } else if observation.isUsable, let last: Observation = lastUsable, observation.time > last.time {
+            } else if observation.isUsable, let last = lastUsable, observation.time > last.time {
                 // A last will overtakes the readings that wait for their commit.
                 lastUsable = observation
             }
@@ -179,8 +179,8 @@ struct CurrentValues: Sendable {
 
     /// Returns the next time at which a value of the series becomes too old; `nil` if none will.
     func nextExpiry(of name: String, declaredAge: Duration?, now: Duration) -> Duration? {
-        let maximumAge: Duration = maximumAge(of: name, declared: declaredAge)
-        let usable: [Observation?] = self[name].flatMap { [$0.current, $0.undated, $0.lastUsable] } + [inherited[name]]
+        let maximumAge = maximumAge(of: name, declared: declaredAge)
+        let usable = self[name].flatMap { [$0.current, $0.undated, $0.lastUsable] } + [inherited[name]]
         return usable.compactMap { $0.map { $0.time + maximumAge } }.filter { $0 >= now }.min()
     }
 
@@ -202,7 +202,7 @@ struct CurrentValues: Sendable {
     mutating func keep(_ value: Observation) {
         change(value.source) { entry in
             guard entry.current?.isUsable != true else { return }
-            if value.isUsable, let last: Observation = entry.lastUsable, value.time + Self.tolerance < last.time {
+            if value.isUsable, let last = entry.lastUsable, value.time + Self.tolerance < last.time {
                 return
             }
             entry.lastUsable = value.isUsable ? value : nil
@@ -211,7 +211,7 @@ struct CurrentValues: Sendable {
 
     /// Forgets the last value before the start, unless the series has had anything since.
     mutating func dropRecalled(_ source: SiteSeries) {
-        guard let entry: Entry = self[source], entry.isOnlyRecalled, entry.lastUsable != nil else { return }
+        guard let entry = self[source], entry.isOnlyRecalled, entry.lastUsable != nil else { return }
         change(source) { $0.lastUsable = nil }
     }
 
@@ -223,7 +223,7 @@ struct CurrentValues: Sendable {
 
     /// Returns `true` if the table has nothing of the series, or only an earlier reading of the ring.
     func lacks(stored reading: Observation) -> Bool {
-        guard let entry: Entry = self[reading.source] else { return true }
+        guard let entry = self[reading.source] else { return true }
         return entry.isOnlyRecalled && entry.undated.map { $0.time + Self.tolerance < reading.time } == true
     }
 
@@ -237,7 +237,7 @@ struct CurrentValues: Sendable {
         }
         if Self.update(&entries.values[index], with: observation) { doubtRevision += 1 }
         if !lateReadings.isEmpty, observation.isUsable, observation.origin != .ring,
-            let late: Observation = lateReadings[observation.source], late.time <= observation.time + Self.tolerance
+            let late = lateReadings[observation.source], late.time <= observation.time + Self.tolerance
         {
             lateReadings[observation.source] = nil
         }
@@ -245,7 +245,7 @@ struct CurrentValues: Sendable {
 
     /// Adds a reading that no relay may act on.
     mutating func observeLate(_ reading: Observation) {
-        let source: SiteSeries = key(of: reading.source)
+        let source = key(of: reading.source)
         guard reading.isUsable,
             lateReadings[source].map({ $0.time < reading.time }) ?? (lateReadings.count < Limits.series)
         else { return }
@@ -272,12 +272,12 @@ struct CurrentValues: Sendable {
     /// Records which series no gateway can hear. Call it at each fault check.
     mutating func setUnheard(at time: Duration, where isUnheard: (SiteSeries) -> Bool) {
         for entry in entries.values.joined() {
-            guard let source: SiteSeries = entry.newest?.source else { continue }
+            guard let source = entry.newest?.source else { continue }
             if entry.hasLostBridge || isUnheard(source) {
                 change(source) { entry in
                     entry.health.noteUnheard(at: time)
                     // The outage has begun after the last check, and after the last value.
-                    let start: Duration = max(time - RuleTiming.faultCheckInterval, entry.newest?.time ?? .zero)
+                    let start = max(time - RuleTiming.faultCheckInterval, entry.newest?.time ?? .zero)
                     entry.unheardSince = entry.unheardSince ?? start
                 }
             } else if entry.unheardSince != nil {
@@ -350,9 +350,9 @@ struct CurrentValues: Sendable {
     mutating func assignBoards(_ board: (DeviceID) -> String?) {
         entries = entries.mapValues { boards in
             boards.map { entry in
-                guard let old: SiteSeries = entry.newest?.source, old.board == nil else { return entry }
+                guard let old = entry.newest?.source, old.board == nil else { return entry }
                 let source = SiteSeries(old.series, board: board(old.series.device))
-                var moved: Entry = entry
+                var moved = entry
                 moved.board = source.board
                 for part in [\Entry.dated, \.confirmation, \.undated, \.lastUsable] {
                     moved[keyPath: part]?.source = source
@@ -376,8 +376,8 @@ struct CurrentValues: Sendable {
 
     /// Returns `true` if the value may be in doubt afterwards.
     private static func update(_ boards: inout [Entry], with observation: Observation) -> Bool {
-        let board: String? = observation.source.board
-        let place: Int = boards.indices.first { boards[$0].board == board } ?? boards.count
+        let board = observation.source.board
+        let place = boards.indices.first { boards[$0].board == board } ?? boards.count
         guard place < boardLimit else { return false }
         if place == boards.count { boards.append(Entry(board: board)) }
         boards[place].observe(observation)

@@ -20,15 +20,15 @@ struct DeviceActivity: Sendable {
 
     /// - Parameter countsPeers: `false` leaves out the values that only other gateways have read.
     func time(of source: SiteSeries, countsPeers: Bool) -> Duration? {
-        guard !records.isEmpty, let record: Record = records[source.wholeDevice] else { return nil }
+        guard !records.isEmpty, let record = records[source.wholeDevice] else { return nil }
         return countsPeers ? record.anywhere : record.here
     }
 
     mutating func observe(_ sign: Observation) {
         // The names of devices that are long gone must not keep new ones out.
         if records.count >= Limits.series { records = [:] }
-        let device: SiteSeries = sign.source.wholeDevice
-        var record: Record = records[device] ?? Record(anywhere: sign.time)
+        let device = sign.source.wholeDevice
+        var record = records[device] ?? Record(anywhere: sign.time)
         record.anywhere = max(record.anywhere, sign.time)
         if sign.origin != .peer { record.here = max(record.here ?? sign.time, sign.time) }
         records[device] = record

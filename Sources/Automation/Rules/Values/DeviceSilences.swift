@@ -41,7 +41,7 @@ struct DeviceSilences: Sendable {
     var suspects: [SiteSeries] { records.filter { $0.value.saved.quietTime >= Self.suspectTime }.map(\.key) }
 
     func isSilent(_ source: SiteSeries, underPattern: Bool) -> Bool {
-        guard let saved: Saved = records[source.wholeDevice]?.saved else { return false }
+        guard let saved = records[source.wholeDevice]?.saved else { return false }
         return saved.quietTime >= RuleTiming.longestSilence && (!underPattern || saved.days >= Self.regularDays)
     }
 
@@ -49,16 +49,16 @@ struct DeviceSilences: Sendable {
 
     /// Call it at each fault check, with all devices that alarms watch.
     mutating func update(_ looks: [SiteSeries: Look], at timestamp: Timestamp) {
-        let now: Duration = timestamp.sinceBoot
-        let elapsed: Duration = min(now - (exchange(&checkedAt, with: now) ?? now), RuleTiming.faultCheckInterval * 2)
-        let today: Int64 = timestamp.wall.rawValue / 86_400_000
+        let now = timestamp.sinceBoot
+        let elapsed = min(now - (exchange(&checkedAt, with: now) ?? now), RuleTiming.faultCheckInterval * 2)
+        let today = timestamp.wall.rawValue / 86_400_000
         records = records.filter { looks[$0.key] != nil }
         for (device, look) in looks {
-            var record: Record = records[device] ?? firstRecord(of: device)
+            var record = records[device] ?? firstRecord(of: device)
             if look.canBeHeard {
                 record.saved.quietTime = min(record.saved.quietTime + elapsed, RuleTiming.longestSilence)
             }
-            if let time: Duration = look.heardAt, Self.hear(&record, at: time, now: now), look.isUnderPattern,
+            if let time = look.heardAt, Self.hear(&record, at: time, now: now), look.isUnderPattern,
                 record.saved.days < Self.regularDays, record.saved.days == 0 || record.saved.lastDay != today
             {
                 record.saved.days += 1
@@ -69,15 +69,15 @@ struct DeviceSilences: Sendable {
     }
 
     mutating func noteSign(of device: SiteSeries, at time: Duration, now: Duration) {
-        guard var record: Record = records[device] else { return }
+        guard var record = records[device] else { return }
         if Self.hear(&record, at: time, now: now) { records[device] = record }
     }
 
     /// - Parameter isFinal: `true` at a stop, which also saves the silences that have only just begun.
     func saved(isFinal: Bool) -> [Saved] {
         (Array(restored.values) + records.values.map(\.saved)).compactMap { record in
-            var saved: Saved = record
-            let seconds: Int64 = saved.quietTime.components.seconds
+            var saved = record
+            let seconds = saved.quietTime.components.seconds
             if saved.quietTime < RuleTiming.longestSilence {
                 saved.quietTime = .seconds(seconds - seconds % (isFinal ? 600 : Self.saveStep))
             }
@@ -90,7 +90,7 @@ struct DeviceSilences: Sendable {
 
     private mutating func firstRecord(of device: SiteSeries) -> Record {
         // The key has no board, which a gateway gains when it joins a site.
-        let key: UInt64 = device.series.device.rawValue.stableHash
+        let key = device.series.device.rawValue.stableHash
         return Record(saved: restored.removeValue(forKey: key) ?? Saved(key: key))
     }
 

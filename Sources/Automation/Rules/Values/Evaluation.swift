@@ -43,7 +43,7 @@ struct Evaluation: Sendable {
                 if let problem = comparison.threshold.problem(in: step.setpoints) { addUnknown(comparison, problem) }
                 continue
             }
-            let scale: Scale = comparison.scale(limit: limit)
+            let scale = comparison.scale(limit: limit)
             let input = Input(
                 comparison.series, scale: scale, declaredAge: declaredAge, for: relay, foundOnAt: foundOnAt, values,
                 step)
@@ -79,7 +79,7 @@ struct Evaluation: Sendable {
 
     private mutating func addUnknown(_ comparison: Comparison, _ problem: InputProblem) {
         let new = Unknown(comparison: comparison, problem: problem)
-        let isMoreCertain: Bool = unknown?.isUnseen == true && !new.isUnseen
+        let isMoreCertain = unknown?.isUnseen == true && !new.isUnseen
         if unknown == nil || isMoreCertain { unknown = new }
     }
 }

@@ -34,35 +34,35 @@ struct Input {
         _ series: String, scale: Scale, declaredAge: Duration?, for relay: Relay?, foundOnAt: Duration? = nil,
         _ values: CurrentValues, _ step: Step
     ) {
-        let maximumAge: Duration = values.maximumAge(of: series, declared: declaredAge)
-        var entries: [CurrentValues.Entry] = values[series]
+        let maximumAge = values.maximumAge(of: series, declared: declaredAge)
+        var entries = values[series]
         if step.rules.isSite, relay?.isShared == false, let own = SiteSeries(description: series, board: step.name),
             step.rules.exists(own)
         {
             entries = entries.filter { $0.newest?.source.board == step.name }
         }
-        let recent: [CurrentValues.Entry] = entries.filter {
+        let recent = entries.filter {
             $0.current.map { step.now - $0.time <= maximumAge } == true
         }
         guard recent.count <= 1 else {
             content = .unusable(.ambiguous(series: series))
             return
         }
-        let entry: CurrentValues.Entry? =
+        let entry =
             recent.first ?? entries.first { $0.current != nil } ?? (entries.count == 1 ? entries[0] : nil)
-        let known: CurrentValues.Entry? = recent.first ?? (entry?.lastUsable?.origin == .ring ? entry : nil)
-        if let relay, let source: SiteSeries = known?.newest?.source, step.isBlind(relay, to: source) {
+        let known = recent.first ?? (entry?.lastUsable?.origin == .ring ? entry : nil)
+        if let relay, let source = known?.newest?.source, step.isBlind(relay, to: source) {
             content = .unusable(.noNetwork)
             return
         }
         func number(of value: Value) -> Double? {
-            let source: SiteSeries? = entry?.newest?.source ?? SiteSeries(description: series, board: nil)
+            let source = entry?.newest?.source ?? SiteSeries(description: series, board: nil)
             return scale.number(of: value, states: source.map(values.states) ?? .plain)
         }
         if entry?.current != nil { content = .unusable(.noUsableValue(series: series)) }
         switch values.state(of: entry, maximumAge: maximumAge, relayFoundAt: foundOnAt, now: step.now) {
         case .current(let value):
-            if let number: Double = value.comparedValue.flatMap(number(of:)) {
+            if let number = value.comparedValue.flatMap(number(of:)) {
                 content = .value(number, time: value.time)
             } else if case .state(let name) = scale {
                 content = .unusable(.unknownState(series: series, name: name))
@@ -74,7 +74,7 @@ struct Input {
             if grace != nil { content = .unusable(.mayHaveChanged(series: series)) }
         case .none, .failed: break
         }
-        if foundOnAt != nil, let value: Value = values.inheritedValue(of: series, since: step.now - maximumAge) {
+        if foundOnAt != nil, let value = values.inheritedValue(of: series, since: step.now - maximumAge) {
             grace = number(of: value).map(Grace.uncertain)
         }
     }

@@ -72,14 +72,14 @@ struct Observer: Sendable {
     /// Returns the newest stored value of each of those series. A series is left out if a peer has a later reading that
     /// may be the site's, as the stored value could then raise an alarm that has ended.
     func newestValues(in ring: RingSnapshot, gateway: String, at timestamp: Timestamp) -> [Observation] {
-        let ascending: [RingSnapshot.Entry] = ring.latest.sorted { $0.time < $1.time }
+        let ascending = ring.latest.sorted { $0.time < $1.time }
         func presumedName(_ entry: RingSnapshot.Entry) -> String {
             (entry.mayBeOfSite ? SiteSeries(entry.source.series, board: nil) : entry.source).description
         }
         return ascending.reversed().distinct(by: presumedName).filter {
             [nil, gateway].contains($0.source.board)
         }.map { entry in
-            var observation: Observation = entry.observation(at: timestamp)
+            var observation = entry.observation(at: timestamp)
             if entry.hasEnded { observation.kind = .ended }
             return observation
         }

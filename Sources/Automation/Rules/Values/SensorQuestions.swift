@@ -33,22 +33,22 @@ struct SensorQuestions: Sendable {
 
     mutating func tick(_ values: CurrentValues, _ step: inout Step) {
         if exchange(&knownSeries, with: values.count) != values.count { findNeeds(values, step) }
-        let now: Duration = step.now
+        let now = step.now
         if exchange(&watchedRevision, with: values.doubtRevision) != values.doubtRevision {
             watched = Array(needs.indices)
         }
         watched = watched.filter { Self.mayBecomeDue(needs[$0], values, now: now) }
         for place in watched {
-            let need: Need = needs[place]
-            let entry: CurrentValues.Entry? = values[need.name].first
-            let halfAge: Duration? = need.declaredAges.map { values.maximumAge(of: need.name, declared: $0) / 2 }.min()
-            let expiry: Duration? = entry?.current.flatMap { value in halfAge.map { value.time + $0 } }
-            guard let doubt: Duration = values.doubt(about: entry, neededAt: need.since) ?? expiry, doubt <= now,
+            let need = needs[place]
+            let entry = values[need.name].first
+            let halfAge = need.declaredAges.map { values.maximumAge(of: need.name, declared: $0) / 2 }.min()
+            let expiry = entry?.current.flatMap { value in halfAge.map { value.time + $0 } }
+            guard let doubt = values.doubt(about: entry, neededAt: need.since) ?? expiry, doubt <= now,
                 need.relays.contains(where: step.switches) || need.alarms.contains(where: step.asksFor)
             else { continue }
-            if let askedAt: Duration = need.askedAt {
-                let isRecent: Bool = now < doubt + RuleTiming.answerTime
-                let pause: Duration? =
+            if let askedAt = need.askedAt {
+                let isRecent = now < doubt + RuleTiming.answerTime
+                let pause =
                     askedAt < doubt ? .seconds(1) : isRecent ? Self.retryTime : halfAge.map { max($0, Self.retryTime) }
                 guard let pause, now - askedAt >= pause else { continue }
             }
@@ -60,33 +60,33 @@ struct SensorQuestions: Sendable {
     /// A value that no rule needs to be current is asked for only during the wait of each doubt.
     private static func mayBecomeDue(_ need: Need, _ values: CurrentValues, now: Duration) -> Bool {
         guard need.declaredAges.isEmpty else { return true }
-        guard let doubt: Duration = values.doubt(about: values[need.name].first, neededAt: need.since) else {
+        guard let doubt = values.doubt(about: values[need.name].first, neededAt: need.since) else {
             return false
         }
         return need.askedAt.map { $0 < doubt || now < doubt + RuleTiming.answerTime } ?? true
     }
 
     private mutating func findNeeds(_ values: CurrentValues, _ step: Step) {
-        let rules: RuleSet = step.rules
+        let rules = step.rules
         let earlier: [String: Need] = Dictionary(uniqueKeysWithValues: needs.map { ($0.name, $0) })
         var found: [String: Need] = [:]
         /// - Parameter rule: `nil` if it needs no current value.
         func add(
             _ name: String, of rule: (any AgeLimited)?, relays: [Relay] = [], alarms: [DutyID] = [], depth: Int = 0
         ) {
-            guard let series: Series = SiteSeries(description: name, board: nil)?.series else { return }
+            guard let series = SiteSeries(description: name, board: nil)?.series else { return }
             if series.device == .derived {
                 guard depth < Self.depthLimit,
-                    let derived: DerivedSeries = rules.derived.first(where: { $0.rule.name == series.metric })?.rule
+                    let derived = rules.derived.first(where: { $0.rule.name == series.metric })?.rule
                 else { return }
                 for input in derived.inputs {
                     add(input, of: derived, relays: relays, alarms: alarms, depth: depth + 1)
                 }
                 return
             }
-            let old: Need? = earlier[name]
+            let old = earlier[name]
             guard old != nil || !relays.isEmpty || rules.canAsk(series) else { return }
-            var need: Need =
+            var need =
                 found[name] ?? Need(name: name, series: series, since: old?.since ?? step.now, askedAt: old?.askedAt)
             if let rule { need.declaredAges.append(rule.declaredAge) }
             need.relays += relays
@@ -94,7 +94,7 @@ struct SensorQuestions: Sendable {
             found[name] = need
         }
         for rule in rules.controls {
-            guard let series: String = rule.series else { continue }
+            guard let series = rule.series else { continue }
             add(series, of: rule, relays: rules.relays.filter { rule.devices.contains($0.device) })
         }
         for relay in rules.relays {
@@ -103,9 +103,9 @@ struct SensorQuestions: Sendable {
             }
         }
         for alarm in rules.alarms where alarm.rule.hasThreshold {
-            let rule: AlarmRule = alarm.rule
+            let rule = alarm.rule
             for comparison in rule.when + rule.unless { add(comparison.series, of: rule, alarms: [alarm.duty]) }
-            let names: [String] =
+            let names =
                 rule.hasPattern ? values.heardSeries.filter(rule.matches).map(\.description) : [rule.series.pattern]
             for name in names { add(name, of: nil, alarms: [alarm.duty]) }
         }

@@ -40,7 +40,7 @@ struct SeriesHealth: Sendable {
 
     /// `true` if a sensor that sends by a timer has stopped, without any sign of a loss.
     func hasStopped(forAtLeast shortestPause: Duration = .zero, now: Duration) -> Bool {
-        guard loss == nil, let limit: Duration = rhythm.silenceLimit ?? storedRhythm?.silenceLimit, let quietSince
+        guard loss == nil, let limit = rhythm.silenceLimit ?? storedRhythm?.silenceLimit, let quietSince
         else { return false }
         return now - quietSince > max(limit, shortestPause)
     }
@@ -63,7 +63,7 @@ struct SeriesHealth: Sendable {
     func isLossLasting(maximumAge: Duration, now: Duration) -> Bool {
         guard let loss else { return false }
         guard loss.rejectedAt != nil else { return !loss.isOnline || now - loss.since >= maximumAge }
-        let interval: Duration = loss.since - (usableAt ?? loss.since)
+        let interval = loss.since - (usableAt ?? loss.since)
         return now - loss.since >= min(interval * 1.25, maximumAge)
     }
 
@@ -93,7 +93,7 @@ struct SeriesHealth: Sendable {
     }
 
     mutating func noteOnline(at time: Duration) {
-        if let since: Duration = loss?.since, time >= since { loss?.onlineAt = time }
+        if let since = loss?.since, time >= since { loss?.onlineAt = time }
     }
 
     /// Records that the silence until this time says nothing about the sensor.

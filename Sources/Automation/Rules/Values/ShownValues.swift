@@ -70,16 +70,16 @@ package struct ShownValues: Sendable {
     ///
     /// - Parameter countsPeers: `false` if a device is silent here while another gateway reads it.
     package func isSilent(_ stored: Stored, countsPeers: Bool = true) -> Bool {
-        guard let interval: Duration = stored.expectedInterval else { return false }
+        guard let interval = stored.expectedInterval else { return false }
         return now - heardAt(stored, countsPeers: countsPeers) > interval + Self.transit
     }
 
     /// - Parameter reportInterval: Returns the interval that the device's protocol states, or zero; `nil` if any pause
     ///   is normal.
     package func verdict(on stored: Stored, reportInterval: () -> Duration?) -> Verdict {
-        let time: Duration = timestamp.sinceBoot(at: stored.time)
-        let row: CurrentValues.Entry = row(of: stored, at: time)
-        let confirmation: Duration? = row.current.flatMap {
+        let time = timestamp.sinceBoot(at: stored.time)
+        let row = row(of: stored, at: time)
+        let confirmation = row.current.flatMap {
             $0.kind.isConfirmation && $0.time > time + CurrentValues.tolerance ? $0.time : nil
         }
         return Verdict(
@@ -89,12 +89,12 @@ package struct ShownValues: Sendable {
 
     /// Returns the table's row, unless that lacks the stored reading or its end.
     private func row(of stored: Stored, at time: Duration) -> CurrentValues.Entry {
-        if let row: CurrentValues.Entry = table[stored.source], let current: Observation = row.current,
+        if let row = table[stored.source], let current = row.current,
             current.time + CurrentValues.tolerance >= time, stored.end == nil || current.kind == .ended
         {
             return row
         }
-        let hasEnded: Bool = stored.end != nil || stored.quality == .bad
+        let hasEnded = stored.end != nil || stored.quality == .bad
         return CurrentValues.Entry(
             Observation(source: stored.source, value: stored.value, time: time, kind: hasEnded ? .ended : .sent))
     }
@@ -103,21 +103,21 @@ package struct ShownValues: Sendable {
         of stored: Stored, in row: CurrentValues.Entry, isConfirmed: Bool, reportInterval: () -> Duration?
     ) -> ShownState {
         func state(maximumAge: Duration) -> ValueState { table.state(of: row, maximumAge: maximumAge, now: now) }
-        let interval: Duration? = isConfirmed ? row.health.rhythm.usualInterval : stored.usualInterval
-        let usual: Duration = interval.map { $0 * 3 + Self.margin } ?? Self.unknownPause
+        let interval = isConfirmed ? row.health.rhythm.usualInterval : stored.usualInterval
+        let usual = interval.map { $0 * 3 + Self.margin } ?? Self.unknownPause
         if row.current?.kind == .ended {
             // The rules use a periodic value again once its device is back.
             if case .current = state(maximumAge: table.maximumAge(of: stored.source.series.description, declared: nil))
             {
                 return .current
             }
-            let hasFailed: Bool =
+            let hasFailed =
                 stored.quality == .bad || row.health.loss?.rejectedAt != nil || stored.source.series.device == .derived
             return stored.end ?? (hasFailed ? .failed : .offline)
         }
         if isSilent(stored) { return .silent }
         if stored.isOfAbsentGateway { return .old }
-        if case .old = state(maximumAge: usual), let limit: Duration = reportInterval().map({ max(usual, $0 * 3) }),
+        if case .old = state(maximumAge: usual), let limit = reportInterval().map({ max(usual, $0 * 3) }),
             case .old = state(maximumAge: limit)
         {
             return now - heardAt(stored, countsPeers: true) > limit ? .silent : .overdue
@@ -126,7 +126,7 @@ package struct ShownValues: Sendable {
     }
 
     private func heardAt(_ stored: Stored, countsPeers: Bool) -> Duration {
-        let time: Duration = timestamp.sinceBoot(at: stored.deviceTime)
+        let time = timestamp.sinceBoot(at: stored.deviceTime)
         return max(time, table.activity.time(of: stored.source, countsPeers: countsPeers) ?? time)
     }
 }

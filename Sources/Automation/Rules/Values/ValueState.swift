@@ -37,46 +37,46 @@ extension CurrentValues {
     /// - Parameter relayFoundAt: See ``RelayKnowledge/foundOnAt(now:)``. A sensor that has gone offline with that relay
     ///   gets a wait from then, too.
     func state(of entry: Entry?, maximumAge: Duration, relayFoundAt: Duration? = nil, now: Duration) -> ValueState {
-        if let current: Observation = entry?.current, current.isUsable {
+        if let current = entry?.current, current.isUsable {
             guard now - current.time <= maximumAge else { return .old }
-            guard let entry, mayHaveChanged(current, entry), let value: Value = entry.value(after: current) else {
+            guard let entry, mayHaveChanged(current, entry), let value = entry.value(after: current) else {
                 return .current(current)
             }
             return .uncertain(value)
         }
-        let last: Observation? = entry?.lastUsable.flatMap { now - $0.time <= maximumAge ? $0 : nil }
-        guard let entry, let end: Observation = entry.current else {
-            guard let entry, let last, let value: Value = entry.value(after: last) else {
+        let last = entry?.lastUsable.flatMap { now - $0.time <= maximumAge ? $0 : nil }
+        guard let entry, let end = entry.current else {
+            guard let entry, let last, let value = entry.value(after: last) else {
                 return now < firstValuesDueAt ? .checking(nil) : .none
             }
-            let holds: Bool = now >= firstValuesDueAt && value == last.comparedValue && !mayHaveChanged(last, entry)
+            let holds = now >= firstValuesDueAt && value == last.comparedValue && !mayHaveChanged(last, entry)
             return holds ? .current(last) : .uncertain(value)
         }
         // A broker that restarts sends the wills, and may then queue the values of the sensors that are back first.
-        if entry.health.loss == nil, let queued: Observation = entry.undated, queued.time > end.time,
+        if entry.health.loss == nil, let queued = entry.undated, queued.time > end.time,
             now - end.time <= maximumAge
         {
             return .uncertain(queued.value)
         }
-        guard let last, let loss: SeriesHealth.Loss = entry.health.loss else {
+        guard let last, let loss = entry.health.loss else {
             return now - end.time <= maximumAge ? .failed : .old
         }
-        let isOnlyOffline: Bool = loss.rejectedAt == nil
-        let isBack: Bool = isOnlyOffline && loss.isOnline
+        let isOnlyOffline = loss.rejectedAt == nil
+        let isBack = isOnlyOffline && loss.isOnline
         if isBack, last.origin != .ring, !isSentOnChange(last), entry.value(after: last) == last.comparedValue {
             return .current(last)
         }
         // The inputs of a result and the relay of `switched` have had their own waits.
-        let hasWait: Bool = end.series.device != .derived && end.series.metric != RelaySeries.metric
-        var waitStart: Duration? = hasWait ? loss.since : nil
+        let hasWait = end.series.device != .derived && end.series.metric != RelaySeries.metric
+        var waitStart = hasWait ? loss.since : nil
         if isOnlyOffline, let relayFoundAt, loss.since <= relayFoundAt { waitStart = relayFoundAt }
         if let waitStart, now < waitStart + RuleTiming.answerTime { return .checking(last) }
-        guard isBack, let value: Value = entry.value(after: last) else { return .failed }
+        guard isBack, let value = entry.value(after: last) else { return .failed }
         return .uncertain(value)
     }
 
     private func mayHaveChanged(_ value: Observation, _ entry: Entry) -> Bool {
-        if !contradictions.isEmpty, let other: Observation = contradictions[value.source], other.time > value.time {
+        if !contradictions.isEmpty, let other = contradictions[value.source], other.time > value.time {
             return true
         }
         return entry.undoubted == nil && isSentOnChange(value)
@@ -85,7 +85,7 @@ extension CurrentValues {
     /// Nothing says whether a sensor repeats a state, so each counts as sent on change.
     private func isSentOnChange(_ value: Observation) -> Bool {
         guard case .number = value.value else { return true }
-        let traits: SeriesTraits = traits(value.source)
+        let traits = traits(value.source)
         return traits.isSentOnChange == true || traits.habit == .onChange
     }
 
@@ -95,11 +95,11 @@ extension CurrentValues {
     /// - Parameter declared: The `max_age` of the rule.
     func maximumAge(of name: String, declared: Duration?) -> Duration {
         if let declared { return declared }
-        let usual: Duration = RuleTiming.usualMaximumAge
-        guard let entry: Entry = self[name].first,
-            let value: Observation = entry.lastUsable ?? entry.current ?? entry.newest
+        let usual = RuleTiming.usualMaximumAge
+        guard let entry = self[name].first,
+            let value = entry.lastUsable ?? entry.current ?? entry.newest
         else { return usual }
-        let longest: Duration = RuleTiming.maximumAge(forReportsEvery: traits(value.source).reportInterval)
+        let longest = RuleTiming.maximumAge(forReportsEvery: traits(value.source).reportInterval)
         return entry.unheardSince.map { min(longest, usual + max(.zero, $0 - value.time)) } ?? longest
     }
 
@@ -107,7 +107,7 @@ extension CurrentValues {
     ///
     /// - Parameter neededAt: Since when a rule has needed the value.
     func doubt(about entry: Entry?, neededAt: Duration) -> Duration? {
-        guard let entry, let current: Observation = entry.current else { return neededAt }
+        guard let entry, let current = entry.current else { return neededAt }
         guard current.isUsable else { return entry.health.loss.map { $0.onlineAt ?? $0.since } ?? current.time }
         return entry.lostAt(after: current.time)
     }

@@ -91,25 +91,25 @@ package struct CounterFilter: Sendable {
     /// - Parameter origin: The Unix time at which the times of ``Place`` begin.
     package mutating func addEdits(among corrections: [Correction], origin: Int64) {
         for correction in corrections {
-            guard var edit: DialEdit = correction.edit else { continue }
+            guard var edit = correction.edit else { continue }
             if edit.unit != nil, let conversion = UnitConversion(from: edit.unit, to: unit) {
                 edit.addend = conversion(edit.addend)
                 edit.origin = edit.origin.map { conversion($0) }
             }
-            let times: Range<Int64> = correction.times.lowerBound - origin..<correction.times.upperBound - origin
+            let times = correction.times.lowerBound - origin..<correction.times.upperBound - origin
             edits.add(edit, id: correction.id, in: Self.hours(of: times))
         }
     }
 
     package mutating func add(_ level: Levels.Level, at place: Place) {
         guard level.value >= 0 || kind == .netCounter else { return }
-        let previous: CounterMark? = candidate ?? accepted
-        let isStale: Bool = level.origin == .stale && kind != .netCounter
+        let previous = candidate ?? accepted
+        let isStale = level.origin == .stale && kind != .netCounter
         if isStale, lowestSkipped != nil || level.value < previous?.value ?? 0 {
             return lowestSkipped = min(lowestSkipped ?? level.value, level.value)
         }
         // A live value confirms the fall, so the meter has counted up from the lowest one.
-        if let lowest: Double = lowestSkipped.take(), lowest <= level.value, level.value < previous?.value ?? 0 {
+        if let lowest = lowestSkipped.take(), lowest <= level.value, level.value < previous?.value ?? 0 {
             add(Levels.Level(value: lowest), at: place)
             return add(Levels.Level(value: level.value, isGradual: true), at: place)
         }
@@ -164,7 +164,7 @@ package struct CounterFilter: Sendable {
     private mutating func judge(_ mark: CounterMark, next: CounterMark?) {
         markCount += 1
         guard var last = accepted else { return credit(0, to: mark) }
-        if let dial: Double = edits.take(from: last, to: mark) {
+        if let dial = edits.take(from: last, to: mark) {
             credits.credit(0, from: last.value, to: dial, in: mark.place.window)
             noteRevision(from: mark.firstHour)
             last.level.value = dial
@@ -172,7 +172,7 @@ package struct CounterFilter: Sendable {
             departures = []
         }
         // An edited dial says nothing about the value before it.
-        let next: CounterMark? = next.flatMap { edits.explainStep(from: mark, to: $0) ? nil : $0 }
+        let next = next.flatMap { edits.explainStep(from: mark, to: $0) ? nil : $0 }
         guard !exchanges.isEmpty, !mark.level.isGradual,
             let period = exchanges.first(where: { $0.lowerBound <= mark.firstHour && $0.upperBound >= last.lastHour })
         else { return judge(mark, after: last, next: next) }
@@ -224,7 +224,7 @@ package struct CounterFilter: Sendable {
             note(doubt, step.size, at: mark)
         case .counted(var amount, let doubt):
             // Misreadings may have hidden a daily reset, and have counted a part of the new total.
-            if kind == .resettingCounter, doubt == .reset, let leap: Departure = departures.last, leap.ownUse == 0,
+            if kind == .resettingCounter, doubt == .reset, let leap = departures.last, leap.ownUse == 0,
                 leap.first.value > leap.origin.value
             {
                 amount = max(amount - leap.laterUse, 0)
@@ -285,15 +285,15 @@ package struct CounterFilter: Sendable {
 
     private mutating func depart(by step: CounterStep, use: Double) {
         // The return of a net meter is use as well, unless it has leapt.
-        let isFall: Bool = kind == .resettingCounter && step.size < 0
+        let isFall = kind == .resettingCounter && step.size < 0
         guard kind == .counter || isFall || step.size.magnitude > step.allowance.unusual else { return }
         // The first step has nothing to be compared with, except for the next.
         if lastRate == 0, (0...step.allowance.unusual).contains(step.size), step.goesOn { return }
         departures.removeAll { !$0.isOpen(at: step.mark) }
-        let usualStep: Double = 2 * (kind == .resettingCounter ? lastRate : step.allowance.usualRate)
+        let usualStep = 2 * (kind == .resettingCounter ? lastRate : step.allowance.usualRate)
         if departures.count == Self.departureLimit {
             // The oldest has the true total before a long run of misreadings.
-            let merged: Departure = departures.remove(at: Self.departureLimit / 2)
+            let merged = departures.remove(at: Self.departureLimit / 2)
             departures[Self.departureLimit / 2 - 1].laterUse += merged.ownUse + merged.laterUse
         }
         departures.append(
@@ -328,7 +328,7 @@ package struct CounterFilter: Sendable {
         let counted = departures[place...].reduce(0) { $0 + $1.ownUse + $1.laterUse }
         let doubt = departure.first.doubt(.misreading, departure.first.value - departure.origin.value)
         var use = advance - counted + departure.ownUse
-        var dial: Double = step.last.value
+        var dial = step.last.value
         if mark.firstHour - departure.first.firstHour > Self.horizon || departure.section <= credits.reportedSection {
             // A query that ends before this value has counted the excursion, and parts must add up to the whole.
             use = advance - counted
@@ -364,7 +364,7 @@ package struct CounterFilter: Sendable {
     private mutating func credit(_ amount: Double, from dial: Double? = nil, to mark: CounterMark) {
         credits.credit(amount, from: dial ?? accepted?.value ?? mark.value, to: mark.value, in: mark.place.window)
         if !departures.isEmpty { departures[departures.count - 1].laterUse += amount }
-        if let last: CounterMark = accepted {
+        if let last = accepted {
             for place in departures.indices { departures[place].follow(from: last, to: mark, use: amount) }
         }
         accepted = mark

@@ -91,9 +91,9 @@ struct CounterStep {
 
     /// `false` if a reset explains the step, and the meter would have had to count far more than usual to roll over.
     private func isRollover(at limit: Double) -> Bool {
-        let usual: Double = max(allowance.unusual, Allowance.tolerance * max(nextRise, lastRate * allowance.hours))
-        let isNearLimit: Bool = !Departure.isShare(limit - last.value, of: limit)
-        let isReset: Bool =
+        let usual = max(allowance.unusual, Allowance.tolerance * max(nextRise, lastRate * allowance.hours))
+        let isNearLimit = !Departure.isShare(limit - last.value, of: limit)
+        let isReset =
             limit + size > max(usual, isNearLimit ? allowance.impossible : 0)
             && mark.value <= max(allowance.ordinary, Allowance.tolerance * nextRise)
         return -size > limit / 2 && (allowance.usualRate == 0 || !isReset)
@@ -104,9 +104,9 @@ struct CounterStep {
     /// The highest value to which the meter can have counted since a reset.
     private var reachFromZero: Double {
         // A young plug may fall back to its total of midnight, which is the use of only a few hours.
-        let mayBeEarlierTotal: Bool =
+        let mayBeEarlierTotal =
             allowance.hasHistory && allowance.hours == 1 && Departure.isShare(mark.value, of: last.value)
-        let byTime: Double = mayBeEarlierTotal ? max(allowance.usualRate, allowance.smallUse) : allowance.afterReset
+        let byTime = mayBeEarlierTotal ? max(allowance.usualRate, allowance.smallUse) : allowance.afterReset
         return max(byTime, Allowance.tolerance * max(min(nextRise, allowance.unusual), lastRate))
     }
 

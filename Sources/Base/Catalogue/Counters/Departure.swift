@@ -77,29 +77,29 @@ struct Departure: Sendable {
     func isEnded(by step: CounterStep, useSince counted: Double, marksSince marks: Int, allowance: () -> Allowance)
         -> Bool
     {
-        let use: Double = counted - jumps
+        let use = counted - jumps
         let offset = step.last.value - origin.value - use
         guard isOpen(at: step.mark), offset != 0, -step.size / offset >= 0.5, leadsBack(step, offset: offset)
         else { return false }
         let allowance = allowance()
-        let rows: Int = step.mark.row - first.row
+        let rows = step.mark.row - first.row
         // A meter that has stood still, or has been down for less than a day, needs no further proof.
-        let isBriefOrStuck: Bool = rows < 24 || use < allowance.ordinary / 100
+        let isBriefOrStuck = rows < 24 || use < allowance.ordinary / 100
         // A reset and a burst look alike, unless a rise is beyond any use.
-        let isJumping: Bool = kind == .resettingCounter || hasLeapt || step.size > step.allowance.impossible
-        let isDip: Bool = kind != .netCounter && isDip(at: step.last) && isBriefOrStuck && isJumping
+        let isJumping = kind == .resettingCounter || hasLeapt || step.size > step.allowance.impossible
+        let isDip = kind != .netCounter && isDip(at: step.last) && isBriefOrStuck && isJumping
         // A true value between two dropouts, or before a reset, looks like a spike.
         if case .ignored = step.verdict, !isDip, step.kind != .resettingCounter { return false }
         guard marks > Self.briefExcursion else {
             return (step.mark.value - origin.value).magnitude <= allowance.impossible
         }
         // Between two equal misreadings, the true values would look like an excursion.
-        let size: Double = first.value - origin.value
+        let size = first.value - origin.value
         guard isDip || rows <= steadyRows && size / offset >= 0.5 && size.magnitude > usualStep else { return false }
         let miss = (offset + step.size).magnitude
         // A counter that was stuck, or had a wrong scale, returns less closely.
         guard step.kind == .netCounter || (allowance.ordinary / 100...allowance.ordinary).contains(use) else {
-            let hidden: Double = use.magnitude + allowance.ordinary
+            let hidden = use.magnitude + allowance.ordinary
             return miss <= step.allowance.ordinary + (isDip ? hidden : min(offset.magnitude / 10, hidden))
         }
         // A meter that has counted on as usual for a day after a leap is another meter.
@@ -109,7 +109,7 @@ struct Departure: Sendable {
         // A gap before the return may add use, but takes none away.
         let isShort = step.kind != .netCounter && offset + step.size < -Allowance.tolerance * allowance.usualRate
         // A dropout that has shown a share of the total has hidden the rest of the use.
-        let isJumpBack: Bool = isDip && !step.verdict.isUse
+        let isJumpBack = isDip && !step.verdict.isUse
         return miss <= (isJumpBack ? allowance : step.allowance).ordinary && !isShort
     }
 

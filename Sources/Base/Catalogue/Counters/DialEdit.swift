@@ -19,7 +19,7 @@ package struct DialEdit: Hashable, Sendable {
     fileprivate func start(ofStepFrom start: Double, to end: Double) -> Double? {
         guard let origin else { return self(start) }
         // The hourly statistics may join the edit with the use before it.
-        let isJoined: Bool = start < origin - 1e-12 * origin.magnitude
+        let isJoined = start < origin - 1e-12 * origin.magnitude
         if isJoined, end <= origin { return nil }
         return isJoined ? start + self(origin) - origin : self(start)
     }
@@ -38,30 +38,30 @@ struct PendingEdits: Sendable {
 
     /// Returns `true` if an edit takes effect in this step.
     func explainStep(from last: CounterMark, to mark: CounterMark) -> Bool {
-        var trial: PendingEdits = self
+        var trial = self
         return !pending.isEmpty && trial.take(from: last, to: mark) != nil
     }
 
     /// Returns the last value as the edited dial shows it, if that explains the step better, and uses these edits up.
     mutating func take(from last: CounterMark, to mark: CounterMark) -> Double? {
-        let due: [Int] = pending.indices.filter {
+        let due = pending.indices.filter {
             pending[$0].hours.lowerBound <= mark.firstHour && pending[$0].hours.upperBound >= last.lastHour
         }
         var best: (dial: Double, places: ArraySlice<Int>) = (last.value, [])
         // Several edits may lie between two readings.
         for start in due.indices {
-            var dial: Double = last.value
+            var dial = last.value
             // Edits with an origin keep their order, unless the dial is exactly at the origin of a later one.
-            if start > 0, pending[due[0]].edit.origin != nil, let origin: Double = pending[due[start]].edit.origin,
+            if start > 0, pending[due[0]].edit.origin != nil, let origin = pending[due[start]].edit.origin,
                 origin != dial
             {
                 continue
             }
             for end in start..<due.count {
-                let edit: DialEdit = pending[due[end]].edit
-                guard let edited: Double = edit.start(ofStepFrom: dial, to: mark.value) else { break }
+                let edit = pending[due[end]].edit
+                guard let edited = edit.start(ofStepFrom: dial, to: mark.value) else { break }
                 dial = edited
-                let roundingError: Double = 1e-12 * (dial.magnitude + edit.addend.magnitude)
+                let roundingError = 1e-12 * (dial.magnitude + edit.addend.magnitude)
                 if edit.origin != nil, dial > mark.value + roundingError { continue }
                 if (mark.value - dial).magnitude < (mark.value - best.dial).magnitude {
                     best = (dial, due[start...end])
@@ -70,7 +70,7 @@ struct PendingEdits: Sendable {
         }
         guard !best.places.isEmpty else { return nil }
         for place in best.places.reversed() { pending.remove(at: place) }
-        let isRoundingError: Bool = (mark.value - best.dial).magnitude <= 1e-12 * mark.value.magnitude
+        let isRoundingError = (mark.value - best.dial).magnitude <= 1e-12 * mark.value.magnitude
         return isRoundingError ? mark.value : best.dial
     }
 }

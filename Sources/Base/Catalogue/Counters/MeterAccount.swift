@@ -17,7 +17,7 @@ package struct MeterAccount: Hashable, Sendable {
 
     /// Continues with a later period. A step between the two, as to a successor's dial, is not consumption.
     package func followed(by next: MeterAccount) -> MeterAccount {
-        var whole: MeterAccount = self
+        var whole = self
         whole.last = next.last
         whole.added += next.added + max(last - next.first, 0)
         whole.leftOut += next.leftOut + max(next.first - last, 0)
@@ -25,7 +25,7 @@ package struct MeterAccount: Hashable, Sendable {
     }
 
     package func converted(_ conversion: (Double) -> Double) -> MeterAccount {
-        var result: MeterAccount = self
+        var result = self
         for figure in [\MeterAccount.first, \.last, \.added, \.leftOut] {
             result[keyPath: figure] = conversion(self[keyPath: figure])
         }

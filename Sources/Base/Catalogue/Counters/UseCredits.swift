@@ -52,14 +52,14 @@ struct UseCredits: Sendable {
     ///
     /// - Parameter dial: What the meter would have shown at the end of the excursion.
     mutating func takeBack(from first: Int, where isWrong: (_ section: Int) -> Bool, as doubt: Doubt, dial: Double) {
-        var dial: Double = dial
+        var dial = dial
         for index in entries.indices.reversed() {
             let entry = entries[index]
             guard entry.section >= first else { return }
             if isWrong(entry.section) {
                 entries[index] = Entry(window: entry.window, section: entry.section, doubt: doubt)
             }
-            let origin: Double = dial - entries[index].amount
+            let origin = dial - entries[index].amount
             entries[index].account = MeterAccount(from: origin, to: dial, use: dial - origin)
             dial = origin
         }
@@ -75,8 +75,8 @@ struct UseCredits: Sendable {
             entries.removeFirst()
             reportedSection = entry.section
             guard entry.window == window else { continue }
-            let isVoid: Bool = voidSections.contains(entry.section)
-            if var part: MeterAccount = entry.account {
+            let isVoid = voidSections.contains(entry.section)
+            if var part = entry.account {
                 if isVoid { part = MeterAccount(from: part.first, to: part.last, use: 0) }
                 account = account?.followed(by: part) ?? part
             }

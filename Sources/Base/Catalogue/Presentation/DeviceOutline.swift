@@ -52,8 +52,8 @@ package struct DeviceOutline: Sendable {
         }
         /// The metric without its tariff: `energy_import` for `energy_import_t1`; `nil` if it names none.
         fileprivate var stem: String? {
-            let words: [Substring] = metric.split(separator: "_")
-            let rest: [Substring] = words.filter { !["t1", "t2", "t3", "t4"].contains($0.lowercased()) }
+            let words = metric.split(separator: "_")
+            let rest = words.filter { !["t1", "t2", "t3", "t4"].contains($0.lowercased()) }
             return isCounter && rest.count == words.count - 1 && !rest.isEmpty ? rest.joined(separator: "_") : nil
         }
         fileprivate var subject: String { label.replacing(DeviceOutline.bothDirections, with: "") }
@@ -120,7 +120,7 @@ package struct DeviceOutline: Sendable {
         all = ranked.map(\.entry)
         for index in all.indices { all[index].isIncidental = ranked[index].importance == .incidental }
         // The first tariff stands for the sum of all.
-        let places: [Int] = all.indices.filter { place in
+        let places = all.indices.filter { place in
             all[place].totalLabel == nil || !all[..<place].contains { $0.totalLabel == all[place].totalLabel }
         }
         let telling = places.count { ranked[$0].importance < .other }
@@ -138,10 +138,10 @@ package struct DeviceOutline: Sendable {
             Set(metric.lowercased().split(separator: "_")).subtracting(["total"])
         }
         for case (let stem?, let places) in Dictionary(grouping: all.indices, by: { all[$0].stem }) {
-            let unit: String? = all[places[0]].meaning.unit
-            let hasTotal: Bool = all.contains { $0.isCounter && subject($0.metric) == subject(stem) }
-            let count: Int = Set(places.map { all[$0].metric }).count
-            let canAdd: Bool = count > 1 && count == places.count && places.allSatisfy { all[$0].meaning.unit == unit }
+            let unit = all[places[0]].meaning.unit
+            let hasTotal = all.contains { $0.isCounter && subject($0.metric) == subject(stem) }
+            let count = Set(places.map { all[$0].metric }).count
+            let canAdd = count > 1 && count == places.count && places.allSatisfy { all[$0].meaning.unit == unit }
             for place in places where all[place].isMeter {
                 if hasTotal {
                     all[place].isMeter = all[place].isDeclaredMain

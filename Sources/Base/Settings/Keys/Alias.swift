@@ -22,7 +22,7 @@ extension [Alias] {
         case .array(let items):
             return TOMLItem(value: .array(items.map { resolved(in: $0, findings) }), position: item.position)
         case .table(let table):
-            let entries: [TOMLTable.Entry] = table.entries.compactMap { resolved($0, of: table, findings) }
+            let entries = table.entries.compactMap { resolved($0, of: table, findings) }
             return TOMLItem(
                 value: .table(TOMLTable(position: table.position, entries: entries)), position: item.position)
         default:

@@ -43,8 +43,8 @@ package final class DocumentReader {
     /// sections refer to each other.
     package func resolve(_ aliases: [String: [Alias]]) {
         self.aliases = aliases
-        let sections: [TOMLTable.Entry] = root.entries.map { section in
-            let item: TOMLItem = aliases[section.key]?.resolved(in: section.item, findings) ?? section.item
+        let sections = root.entries.map { section in
+            let item = aliases[section.key]?.resolved(in: section.item, findings) ?? section.item
             return TOMLTable.Entry(key: section.key, keyPosition: section.keyPosition, item: item)
         }
         root = TOMLTable(position: root.position, entries: sections)

@@ -15,8 +15,8 @@ extension TableReader {
     /// be no other file. Otherwise the reader of both decides, as each file must stay usable when the other changes.
     package func requireInOtherFile(_ name: String, of section: String, key: String, suggestion: String? = nil) {
         guard document.otherNames?[section]?.contains(name) != true else { return }
-        let place: TextPosition = has(key) ? valuePosition(key) : position
-        let message: String =
+        let place = has(key) ? valuePosition(key) : position
+        let message =
             has(key) ? "`\(key)` names no [[\(section)]] of this gateway: \(quoted(name))" : "\(title) needs `\(key)`"
         guard document.otherNames != nil else { return findings.addError(at: place, message, suggestion: suggestion) }
         let fault = Diagnostic(at: place, message, suggestion: suggestion)

@@ -115,7 +115,7 @@ package final class TableReader {
 
     /// Reads keys that several connectors share, so that the manual describes them only once.
     package func shared<Result>(_ group: KeyGroup, _ body: () -> Result) -> Result {
-        let outer: KeyGroup.Use? = exchange(&sharing, with: KeyGroup.Use(group: group, condition: condition))
+        let outer = exchange(&sharing, with: KeyGroup.Use(group: group, condition: condition))
         defer { sharing = outer }
         return body()
     }

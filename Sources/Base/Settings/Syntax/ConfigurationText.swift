@@ -53,8 +53,8 @@ package struct ConfigurationText {
 
         /// Removes a key whose value has one line, and leaves the comment after that.
         package mutating func remove(_ key: String) {
-            guard let index: Int = line(of: key) else { return }
-            let comment: Substring = ending(of: lines[index]).drop(while: \.isWhitespace)
+            guard let index = line(of: key) else { return }
+            let comment = ending(of: lines[index]).drop(while: \.isWhitespace)
             lines.replaceSubrange(index...index, with: comment.isEmpty ? [] : [String(comment)])
         }
     }
@@ -94,17 +94,17 @@ package struct ConfigurationText {
     /// Finds a line of another text that has tables of this one, in any order and with some keys set. Returns the
     /// header for a line that only the other has. Lines are counted from 1.
     package func line(like line: Int, of other: ConfigurationText) -> Int? {
-        guard line >= 1, let wanted: Table = other.table(atLine: line) else { return nil }
-        let text: String = other.lines[line - 1]
+        guard line >= 1, let wanted = other.table(atLine: line) else { return nil }
+        let text = other.lines[line - 1]
         let settings = Set(wanted.lines)
         var best: (line: Int, likeness: Int)?
-        var start: Int = 1
+        var start = 1
         for table in tables {
             defer { start += table.lines.count }
-            let offset: Int? = table.lines.firstIndex(of: text)
+            let offset = table.lines.firstIndex(of: text)
             // The first lines of the site file follow the last table of the board.
             guard wanted.name.isEmpty ? offset != nil : table.title == wanted.title else { continue }
-            let likeness: Int = table.lines.count { hasSetting($0) && settings.contains($0) }
+            let likeness = table.lines.count { hasSetting($0) && settings.contains($0) }
             // Of equal tables, the later one is the mistake.
             if likeness >= best?.likeness ?? 0 { best = (start + (offset ?? 0), likeness) }
         }
@@ -113,7 +113,7 @@ package struct ConfigurationText {
 
     /// Returns the position of the table whose header is on this line, which is counted from 1.
     package func position(ofHeaderAt line: Int) -> Int? {
-        var start: Int = 1
+        var start = 1
         return tables.firstIndex { table in
             defer { start += table.lines.count }
             return start == line && !table.name.isEmpty
@@ -122,8 +122,8 @@ package struct ConfigurationText {
 
     /// Returns a table with its comments: those directly above it, and those directly below that precede no header.
     package func copy(at position: Int) -> Table {
-        let table: Table = tables[position]
-        let above: [String] = tables[position - 1].lines
+        let table = tables[position]
+        let above = tables[position - 1].lines
         return Table(
             name: table.name, lines: Array(table.lines[..<end(at: position)]),
             comments: above.suffix(above.reversed().prefix(while: isComment).count))
@@ -134,34 +134,34 @@ package struct ConfigurationText {
     /// - Parameter keepsComments: `true` leaves the comments above it, for a table that goes nowhere else.
     package mutating func remove(at position: Int, keepsComments: Bool) {
         if !keepsComments { tables[position - 1].lines.removeLast(copy(at: position).comments.count) }
-        let rest: ArraySlice<String> = tables[position].lines[end(at: position)...]
-        let followsComment: Bool = tables[position - 1].lines.last.map(isComment) == true
-        let blankLines: Int = followsComment ? 0 : rest.prefix { $0.allSatisfy(\.isWhitespace) }.count
+        let rest = tables[position].lines[end(at: position)...]
+        let followsComment = tables[position - 1].lines.last.map(isComment) == true
+        let blankLines = followsComment ? 0 : rest.prefix { $0.allSatisfy(\.isWhitespace) }.count
         tables[position] = Table(name: "", lines: Array(rest.dropFirst(blankLines)))
     }
 
     /// Inserts tables before the one at this position and its comments; `nil` appends them.
     package mutating func insert(_ new: [Table], before position: Int?) {
         guard !new.isEmpty else { return }
-        var text: String = new.map(\.text).joined(separator: "\n")
+        var text = new.map(\.text).joined(separator: "\n")
         guard let position else {
-            let before: String = self.text
-            let needsBlankLine: Bool = !before.isEmpty && !before.hasSuffix("\n\n")
+            let before = self.text
+            let needsBlankLine = !before.isEmpty && !before.hasSuffix("\n\n")
             self = ConfigurationText(before + (needsBlankLine ? "\n" : "") + text)
             return
         }
-        let lines: [String] = lines
-        let start: Int = tables[..<position].reduce(0) { $0 + $1.lines.count } - copy(at: position).comments.count
+        let lines = lines
+        let start = tables[..<position].reduce(0) { $0 + $1.lines.count } - copy(at: position).comments.count
         text = (lines[..<start] + [text] + lines[start...]).joined(separator: "\n")
         self = ConfigurationText(text)
     }
 
     /// The index after the last line that belongs to a table.
     private func end(at position: Int) -> Int {
-        let lines: [String] = tables[position].lines
-        let endOfSettings: Int = (lines.lastIndex(where: hasSetting) ?? 0) + 1
-        let end: Int = endOfSettings + lines[endOfSettings...].prefix(while: isComment).count
-        let precedesHeader: Bool = end == lines.count && position + 1 < tables.count
+        let lines = tables[position].lines
+        let endOfSettings = (lines.lastIndex(where: hasSetting) ?? 0) + 1
+        let end = endOfSettings + lines[endOfSettings...].prefix(while: isComment).count
+        let precedesHeader = end == lines.count && position + 1 < tables.count
         return precedesHeader ? endOfSettings : end
     }
 }
@@ -169,8 +169,8 @@ package struct ConfigurationText {
 /// Returns the comment at the end of a line with the spaces before it, or else its carriage return, if any.
 private func ending(of line: String) -> Substring {
     var quote: Character?
-    var isEscaped: Bool = false
-    let comment: String.Index? = line.firstIndex { character in
+    var isEscaped = false
+    let comment = line.firstIndex { character in
         defer { isEscaped = quote == "\"" && character == "\\" && !isEscaped }
         if quote == nil, character == "\"" || character == "'" {
             quote = character
@@ -179,7 +179,7 @@ private func ending(of line: String) -> Substring {
         }
         return quote == nil && character == "#"
     }
-    let value: Substring = line[..<(comment ?? line.endIndex)]
+    let value = line[..<(comment ?? line.endIndex)]
     return line[value.dropLast(value.reversed().prefix(while: \.isWhitespace).count).endIndex...]
 }
 

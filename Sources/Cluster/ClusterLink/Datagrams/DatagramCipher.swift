@@ -96,7 +96,7 @@ package final class DatagramCipher: Sendable {
             let first = state.ring.primary
             return (state.keys[first.id] ?? Self.key(first, own), first.id, state.number)
         }
-        var bytes: [UInt8] = [Self.version]
+        var bytes = [Self.version]
         bytes.reserveCapacity(payload.count + Self.overhead)
         bytes.append(fixed: keyID)
         bytes.append(contentsOf: own.context)

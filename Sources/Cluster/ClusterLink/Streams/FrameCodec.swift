@@ -57,7 +57,7 @@ struct StreamHello: Hashable {
     }
 
     var bytes: [UInt8] {
-        var bytes: [UInt8] = [Self.version]
+        var bytes = [Self.version]
         for part in [node.high, node.low, start.rawValue] { bytes.append(fixed: part) }
         bytes.append(text: address.text)
         return bytes

@@ -98,7 +98,7 @@ enum GossipWire {
     }
 
     static func delta(_ life: RunID, _ flags: DeltaFlags, sections: [UInt8]) -> [UInt8] {
-        var bytes: [UInt8] = [Kind.delta.rawValue, flags.rawValue]
+        var bytes = [Kind.delta.rawValue, flags.rawValue]
         append(life, to: &bytes)
         return bytes + sections
     }

@@ -78,9 +78,9 @@ extension UploadCoordinator {
 
     /// The readings that may still be uploaded: those on some card, and own ones that are evicted while they are sent.
     func unsettled(_ slot: Int) -> OffsetRanges {
-        let assignment: LogAssignment = assignments[slot]
-        let isOwn: Bool = !assignment.delivery.counted.isEmpty
-        let open: OffsetRanges = isOwn ? assignment.delivery.owed.subtracting(assignment.completed) : OffsetRanges()
+        let assignment = assignments[slot]
+        let isOwn = !assignment.delivery.counted.isEmpty
+        let open = isOwn ? assignment.delivery.owed.subtracting(assignment.completed) : OffsetRanges()
         guard let log = logs[assignment.key.log] else { return open }
         return log.peers.reduce(open.union(log.holds)) { $0.union($1.holds) }
     }
@@ -156,7 +156,7 @@ extension UploadCoordinator {
     /// Saves and publishes the record if it lacks something. It is not written again for each upload.
     private mutating func updateRecord(_ slot: Int, now: MonotonicInstant, _ out: inout [CoordinatorDirective]) {
         let key = assignments[slot].key
-        let unsettled: OffsetRanges = unsettled(slot)
+        let unsettled = unsettled(slot)
         for sum in assignments[slot].peers.map(\.sum).sorted(by: { $0.end < $1.end }) {
             assignments[slot].delivery.adopt(sum, unsettled: unsettled)
         }

@@ -118,7 +118,7 @@ extension UploadCoordinator {
     ) {
         let range = offset..<offset.advanced(by: 1)
         guard let slot = slots[key], !assignments[slot].completed.contains(range) else { return }
-        let isAtOrigin: Bool = logs[key.log]?.peers.contains { $0 == key.log.node && $1.contains(range) } ?? false
+        let isAtOrigin = logs[key.log]?.peers.contains { $0 == key.log.node && $1.contains(range) } ?? false
         let isClaimed = assignments[slot].peers.contains { peer in
             (peer.node != key.log.node || isAtOrigin) && peer.wrongReceipts.isEmpty && peer.ranges.contains(range)
         }

@@ -24,7 +24,7 @@ extension UploadCoordinator {
         if isDue {
             let uploaded = missed(assignments[slot].proved, slot)
             let refused = missed(assignments[slot].refused, slot)
-            let evicted: [UploadReceipt] = missedRefusalsOfEvicted(slot)
+            let evicted = missedRefusalsOfEvicted(slot)
             for refusal in evicted { assignments[slot].own.republishFormer(refusal) }
             if !evicted.isEmpty { scheduleClaim(slot, at: now) }
             for range in uploaded { assignments[slot].own.addPending(range, .acceptedEarlier) }
@@ -57,9 +57,9 @@ extension UploadCoordinator {
 
     /// Former refusals that a live holder lacks, and whose digest this gateway can no longer compute.
     private func missedRefusalsOfEvicted(_ slot: Int) -> [UploadReceipt] {
-        let assignment: LogAssignment = assignments[slot]
+        let assignment = assignments[slot]
         guard let log = logs[assignment.key.log] else { return [] }
-        let missed: [UploadReceipt] = assignment.own.formerRefusals.filter { refusal in
+        let missed = assignment.own.formerRefusals.filter { refusal in
             !log.holds.contains(refusal.range)
                 && log.peers.contains { peer, holds in
                     isAlive(peer) && holds.contains(refusal.range)

@@ -35,7 +35,7 @@ struct DeliveryState: Sendable {
     mutating func addCounted(_ ranges: OffsetRanges, isOwed: Bool) {
         if isOwed { owed.formUnion(ranges) }
         // A restart reports some losses again, and the past has them already.
-        let recent: OffsetRanges = ranges.intersection(past.sum.end..<Offset(.max))
+        let recent = ranges.intersection(past.sum.end..<Offset(.max))
         counted.formUnion(recent)
         overdue.formUnion(recent)
     }
@@ -43,7 +43,7 @@ struct DeliveryState: Sendable {
     /// The record for peers. It has the newest ranges, and the sum of those that do not fit a claim.
     func claimed(unsettled: @autoclosure () -> OffsetRanges) -> DeliveryRecord? {
         guard let record else { return nil }
-        var short: DeliveryState = self
+        var short = self
         short.sumUpOldRanges(unsettled: unsettled(), limit: UploadClaim.maxCompletedRanges)
         return DeliveryRecord(
             missing: OffsetRanges(Array(record.missing.ranges.suffix(UploadClaim.maxCompletedRanges))),
@@ -64,21 +64,21 @@ struct DeliveryState: Sendable {
     /// a sum are lower bounds, so the greater ones hold.
     mutating func adopt(_ sum: DeliverySum, unsettled: OffsetRanges) {
         guard sum.end >= past.sum.end, unsettled.subtracting(delivered).lowest ?? sum.end >= sum.end else { return }
-        var summed: DeliveryState = self
+        var summed = self
         summed.sumUp(below: sum.end)
-        let own: DeliverySum = summed.past.sum
+        let own = summed.past.sum
         guard sum.known > own.known || sum.delivered > own.delivered else { return }
         self = summed
         past.sum.known = max(own.known, sum.known)
         past.sum.delivered = max(own.delivered, sum.delivered)
-        let uncounted: UInt64 = past.uncounted + past.sum.lost
+        let uncounted = past.uncounted + past.sum.lost
         past.revived += own.lost - min(own.lost, uncounted)
         past.uncounted = uncounted - min(own.lost, uncounted)
     }
 
     private mutating func sumUp(below end: Offset) {
         guard end > past.sum.end else { return }
-        let old: Range<Offset> = past.sum.end..<end
+        let old = past.sum.end..<end
         past.sum.end = end
         past.sum.known += owed.union(delivered).intersection(old).readings
         past.sum.delivered += delivered.intersection(old).readings

@@ -136,7 +136,7 @@ struct OwnReceipts: Hashable, Sendable {
             return
         }
         guard let oldest = entries.firstIndex(where: { $0.receipt.isRefused == isRefused }) else { return }
-        let dropped: UploadReceipt = entries.remove(at: oldest).receipt
+        let dropped = entries.remove(at: oldest).receipt
         if isRefused { formerRefusals = formerRefusals.suffix(Self.maxFormerRefusals - 1) + [dropped] }
     }
 

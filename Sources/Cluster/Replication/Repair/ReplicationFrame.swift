@@ -50,7 +50,7 @@ extension ReplicationFrame {
 
     /// At most 97 KiB.
     package var encoded: [UInt8] {
-        var bytes: [UInt8] = [Self.version]
+        var bytes = [Self.version]
         switch self {
         case .request(let id, let log, let range):
             bytes.append(1)

@@ -82,7 +82,7 @@ extension Replicator {
         let claims = state.claims.filter { isAlive($0.node) && peers[$0.node]?.pausedUntil == nil }
         let pieces = coverage(of: want, by: claims.map(\.ranges)).filter { $0.holders > 0 }
         let length = UInt64(settings.pieceReadings)
-        let start: Offset? =
+        let start =
             if lane == .fresh {
                 pieces.first?.range.lowerBound
             } else if state.isNewestFirst {

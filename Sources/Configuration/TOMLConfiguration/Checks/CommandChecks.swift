@@ -91,8 +91,8 @@ struct CommandChecks {
 
     /// A control that has lost its sensor yields to an alarm for as long as that takes the last value for current.
     private func checkMaximumAge(of alarm: Located<AlarmRule>, switching device: String) {
-        let rule: AlarmRule = alarm.value
-        let stricter: ControlRule? = configuration.monitoring.controls.first { control in
+        let rule = alarm.value
+        let stricter = configuration.monitoring.controls.first { control in
             control.devices.contains(device) && control.maximumAge < rule.maximumAge
                 && control.series.map(rule.series.matches) == true
         }

@@ -33,16 +33,16 @@ struct StateChecks {
 
     private func check(_ name: String?, of series: String, at position: TextPosition) {
         guard let name else { return }
-        let devices: [DeviceConfiguration] = elements.devices.map(\.value)
-        let own: DeviceConfiguration? = devices.first { series == $0.id || series.hasPrefix($0.id + "/") }
-        if let own, let states: StateNames = Self.statesOfLine(own) {
+        let devices = elements.devices.map(\.value)
+        let own = devices.first { series == $0.id || series.hasPrefix($0.id + "/") }
+        if let own, let states = Self.statesOfLine(own) {
             guard states.level(of: name) == nil else { return }
             return findings.addError(
                 at: position, "\(series) is \(states.ofFalse) or \(states.ofTrue), and never \(name)",
                 suggestion: "name its states in [[device]] \(quoted(own.id)): rules.level.states = [LOW, HIGH]")
         }
-        let declared: [String] = devices.flatMap(\.rules).compactMap(\.traits.states).flatMap(\.words)
-        let known: Set<String> = StateNames.builtInWords.union(declared)
+        let declared = devices.flatMap(\.rules).compactMap(\.traits.states).flatMap(\.words)
+        let known = StateNames.builtInWords.union(declared)
         guard !known.contains(name), elements.isComplete, own != nil || !hasPeers else { return }
         findings.addError(
             at: position, "no series has a state called \(quoted(name))",
@@ -53,7 +53,7 @@ struct StateChecks {
     /// Returns `nil` unless the device is the level of a GPIO line.
     private static func statesOfLine(_ device: DeviceConfiguration) -> StateNames? {
         guard device.gpio?.line.mode == .level else { return nil }
-        let rule: ValueRule? = device.rules.rule(for: "level")
+        let rule = device.rules.rule(for: "level")
         return StateNames(of: rule?.rename ?? "level", declared: rule?.traits.states)
     }
 }

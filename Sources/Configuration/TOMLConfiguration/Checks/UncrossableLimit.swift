@@ -19,8 +19,8 @@ extension ControlRule {
     /// Returns `nil` if a boolean switches the relay both on and off, or if a limit is in a bucket.
     package func uncrossableLimit(withBoolean series: Series) -> UncrossableLimit? {
         guard let limits, case .number(let on) = limits.on, case .number(let off) = limits.off else { return nil }
-        let starts: Bool = limits.raisesValue ? on > 0 : on < 1
-        let stops: Bool = limits.raisesValue ? off < 1 : off > 0
+        let starts = limits.raisesValue ? on > 0 : on < 1
+        let stops = limits.raisesValue ? off < 1 : off > 0
         guard !starts || !stops else { return nil }
         return UncrossableLimit(
             "control \(name)", never: starts ? "switches off" : "switches on", with: series,
@@ -33,8 +33,8 @@ extension AlarmRule {
     /// limit.
     package func uncrossableLimit(withBoolean series: Series) -> UncrossableLimit? {
         guard hasThreshold, limitKeys.isEmpty, window == nil else { return nil }
-        let begins: Bool = isViolated(by: 0, isActive: false) || isViolated(by: 1, isActive: false)
-        let ends: Bool = !isViolated(by: 0, isActive: true) || !isViolated(by: 1, isActive: true)
+        let begins = isViolated(by: 0, isActive: false) || isViolated(by: 1, isActive: false)
+        let ends = !isViolated(by: 0, isActive: true) || !isViolated(by: 1, isActive: true)
         guard !begins || !ends else { return nil }
         return UncrossableLimit(
             "alarm \(name)", never: begins ? "ends" : "begins", with: series,

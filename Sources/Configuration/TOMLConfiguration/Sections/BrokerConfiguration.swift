@@ -51,8 +51,8 @@ package struct BrokerConfiguration: Hashable, Sendable {
 
     /// `true` if its host is a name or a present address of this machine.
     package var isOnThisBoard: Bool {
-        let host: String = address.host.lowercased()
-        let name: String = Paths.hostName.lowercased()
+        let host = address.host.lowercased()
+        let name = Paths.hostName.lowercased()
         return address.isLoopback || [name, name + ".local"].contains(host)
             || FoundInterface.all.contains { $0.host == host }
     }
@@ -131,7 +131,7 @@ extension BrokerConfiguration {
         )
         isSilentAlarmDeclared = table.has("silent_alarm")
         silentAlarm = silence == .zero ? nil : silence
-        let declared: Bool? = table.optional(
+        let declared = table.optional(
             "publish", .flag,
             unset:
                 "`true` in the local network, unless the broker is on another machine and only uploads or notifiers use it",

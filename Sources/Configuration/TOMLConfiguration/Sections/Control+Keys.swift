@@ -32,7 +32,7 @@ extension ControlRule {
         let offBelow = table.optional(
             "off_below", .threshold, inSite: true, field: FormField(.number, "Off below"),
             "Switches off again below this value.")
-        let state: String? = table.optional(
+        let state = table.optional(
             "on_when", .stateName, inSite: true, field: FormField(.state, "On when it is"),
             "Switches on in this state of a float or a contact, such as `\"open\"`, and off in the other.")
         schedule = table.schedule(

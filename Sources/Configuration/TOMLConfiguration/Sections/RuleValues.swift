@@ -40,7 +40,7 @@ extension ValueType<String> {
     static var stateName: ValueType {
         text("name of a state", disclosure: .harmless) { item in
             if case .boolean(let flag) = item.value { return "\(flag)" }
-            let name: String = try Read.text(item)
+            let name = try Read.text(item)
             guard StateNames.isValid(name: name) else {
                 throw InvalidValue("must be one word such as \"open\", not \(quoted(name))")
             }

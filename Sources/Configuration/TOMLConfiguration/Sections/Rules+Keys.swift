@@ -35,7 +35,7 @@ extension AlarmRule {
             field: FormField(
                 .duration, "For at least", suggestions: ["1 min", "2 min", "5 min", "15 min", "30 min", "1 h"]),
             "How long the value must stay beyond its limit before the alarm begins.")
-        let silent: Duration? = table.optional(
+        let silent = table.optional(
             "silent", .duration(.seconds(1) ... .seconds(31 * 86_400), zero: "off"),
             unset: "a sensor that stops is a fault, at the latest after 25 h", inSite: true,
             field: FormField(.duration, "Silent for", suggestions: ["15 min", "1 h", "3 h", "1 d"]),
@@ -151,11 +151,11 @@ extension AlarmRule {
         if case .number(let number) = lower { below = number }
         aboveKey = upper?.key
         belowKey = lower?.key
-        let state: String? = table.optional(
+        let state = table.optional(
             "is", .stateName, inSite: true, field: FormField(.state, "Alarm when it is"),
             "The alarm begins in this state, such as `\"open\"` or `\"wet\"`.")
         guard let state else { return }
-        let conflicts: [String] = ["above", "below", "hysteresis", "window"].filter(table.has)
+        let conflicts = ["above", "below", "hysteresis", "window"].filter(table.has)
         for key in conflicts { table.addError(key, "cannot be used with `is`") }
         if conflicts.isEmpty { watch(state: state) }
     }

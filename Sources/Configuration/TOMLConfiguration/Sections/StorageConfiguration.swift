@@ -51,7 +51,7 @@ extension StorageConfiguration {
     /// - Parameter ringBytes: What the ring has already.
     package func ringSize(freeBytes: Int, ringBytes: Int) -> ByteCount {
         guard !isRingSizeDeclared else { return ringSize }
-        let share: Int64 = Int64(freeBytes / 3 + ringBytes / 3) / Self.segmentBytes * Self.segmentBytes
+        let share = Int64(freeBytes / 3 + ringBytes / 3) / Self.segmentBytes * Self.segmentBytes
         return ByteCount(
             min(
                 ringSize.rawValue,

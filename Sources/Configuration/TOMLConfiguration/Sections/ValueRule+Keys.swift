@@ -76,7 +76,7 @@ extension ValueRule {
 extension ValueType<String> {
     fileprivate static var displayName: ValueType {
         text("string of up to \(SeriesTraits.nameBytes) bytes", disclosure: .harmless) { item in
-            let name: String = try Read.text(item)
+            let name = try Read.text(item)
             guard SeriesTraits.isValid(name: name) else {
                 throw InvalidValue("must be one line of 1 to \(SeriesTraits.nameBytes) bytes, not \(quoted(name))")
             }

@@ -23,27 +23,27 @@ package struct HeardRelay: Hashable, Sendable {
 
     /// Returns `nil` unless this series of booleans is the state of a relay that has no entry.
     package init?(_ series: Series, in configuration: GatewayConfiguration) {
-        guard let dialect: MQTTOutput.Dialect = Self.dialects[series.metric] else { return nil }
-        let id: String = series.device.rawValue
-        let elements: [DeviceConfiguration] = configuration.elements(of: id).filter {
+        guard let dialect = Self.dialects[series.metric] else { return nil }
+        let id = series.device.rawValue
+        let elements = configuration.elements(of: id).filter {
             $0.mqtt?.decoder.name == dialect.rawValue
         }
         // The new entry takes the place of the wildcard, and would drop its calibrations and other settings.
         guard elements.allSatisfy({ $0.policy == DevicePolicy(rules: $0.rules) }) else { return nil }
-        let plain: [DeviceConfiguration] = elements.filter {
+        let plain = elements.filter {
             $0.rules.isEmpty && $0.mqtt?.decoding.paths.isEmpty == true
         }
-        let found: [(source: MQTTSource, topic: String)] = plain.flatMap {
+        let found = plain.flatMap {
             Self.topics(of: id, in: $0, dialect: dialect)
         }
         // A Tasmota has a topic for each relay, and one for its sensors, which stay with the wildcard.
         guard let (source, topic) = found.first(where: { $0.topic.hasSuffix("/" + series.metric) }) ?? found.first,
-            let commandTopic: String = MQTTOutput.topic(for: dialect, readings: topic),
+            let commandTopic = MQTTOutput.topic(for: dialect, readings: topic),
             topic != source.decoding.baseTopic + "/bridge"
         else { return nil }
         // A second entry for a relay would evade the protections of the first.
-        let identity: String = MQTTOutput(dialect, topic: commandTopic).relayIdentity
-        let outputs: [MQTTOutput] = configuration.devices.compactMap { $0.mqtt?.commands }
+        let identity = MQTTOutput(dialect, topic: commandTopic).relayIdentity
+        let outputs = configuration.devices.compactMap { $0.mqtt?.commands }
         guard !outputs.contains(where: { $0.relayIdentity == identity || $0.topic == commandTopic }) else { return nil }
         self.id = id
         self.dialect = dialect.rawValue
@@ -60,11 +60,11 @@ package struct HeardRelay: Hashable, Sendable {
     private static func topics(of id: String, in element: DeviceConfiguration, dialect: MQTTOutput.Dialect)
         -> [(source: MQTTSource, topic: String)]
     {
-        guard let pattern = DevicePattern(element.id), let source: MQTTSource = element.mqtt else { return [] }
+        guard let pattern = DevicePattern(element.id), let source = element.mqtt else { return [] }
         let name = String(id.dropFirst(pattern.prefix.count).dropLast(pattern.suffix.count))
         return source.topics.compactMap { filter in
-            let whole: String = dialect == .zigbee2mqtt && filter.hasSuffix("/#") ? String(filter.dropLast(2)) : filter
-            guard let topic: String = DevicePattern(whole)?.id(named: name) else { return nil }
+            let whole = dialect == .zigbee2mqtt && filter.hasSuffix("/#") ? String(filter.dropLast(2)) : filter
+            guard let topic = DevicePattern(whole)?.id(named: name) else { return nil }
             return topic.contains(where: "+#{".contains) ? nil : (source, topic)
         }
     }

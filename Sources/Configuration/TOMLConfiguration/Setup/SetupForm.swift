@@ -86,8 +86,8 @@ package struct SetupForm: Sendable {
 
     /// The keys that people fill in, in the order of the page.
     package var fields: [(key: KeyDeclaration, field: FormField, need: Need)] {
-        guard let table: TableDeclaration = Self.sections.first(where: { $0.name == section })?.table else { return [] }
-        let declared: [KeyDeclaration] = table.keys + table.variants.filter { $0.name == variant }.flatMap(\.keys)
+        guard let table = Self.sections.first(where: { $0.name == section })?.table else { return [] }
+        let declared = table.keys + table.variants.filter { $0.name == variant }.flatMap(\.keys)
         let lists: [(Need, [String])] = [(.required, required), (.optional, optional), (.advanced, advanced)]
         return lists.flatMap { need, names in
             names.compactMap { name in
@@ -135,7 +135,7 @@ extension TOMLTable {
         guard field.takesList(for: key), case .array(let items) = self[key.name]?.item.value else {
             return string(key.name)
         }
-        let texts: [String] = items.compactMap { if case .string(let text) = $0.value { text } else { nil } }
+        let texts = items.compactMap { if case .string(let text) = $0.value { text } else { nil } }
         return texts.count == items.count ? texts.joined(separator: ", ") : nil
     }
 }

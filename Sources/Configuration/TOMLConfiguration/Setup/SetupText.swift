@@ -60,7 +60,7 @@ package struct SetupText: Sendable {
     private static func shownValues(of table: TOMLTable, in form: SetupForm) -> [String: String] {
         var values: [String: String] = [:]
         for (key, field, _) in form.fields where table[key.name] != nil {
-            let text: String = table.text(of: key, in: field) ?? table.number(key.name).map(Self.text) ?? ""
+            let text = table.text(of: key, in: field) ?? table.number(key.name).map(Self.text) ?? ""
             switch field.input {
             case .secret: values[key.name] = ""
             // A phone needs the topic to subscribe, but a query may have a login.
@@ -96,7 +96,7 @@ package struct SetupText: Sendable {
         throws(SetupRefusal)
     {
         let entry = ElementName(form.section, name)
-        let old: TOMLTable? = try editable(entry)
+        let old = try editable(entry)
         if let old, SetupForm.fitting(old, of: form.section)?.id != form.id {
             throw SetupRefusal("\(entry) is of another kind: remove it, and add a new one")
         }
@@ -105,12 +105,12 @@ package struct SetupText: Sendable {
             guard form.section != "device" || relay?.id == name else {
                 throw SetupRefusal("no such relay has been heard", at: form.nameKey)
             }
-            let derived: [(String, String)] = HeardRelay.keys.compactMap { key in relay?.settings[key].map { (key, $0) }
+            let derived = HeardRelay.keys.compactMap { key in relay?.settings[key].map { (key, $0) }
             }
             let strings: [(String, String)] = [(form.nameKey, name)] + form.fixed.map { ($0.key, $0.value) } + derived
             changes = strings.map { ($0, TOMLText.quoted($1)) }
         }
-        var edited: SetupText = self
+        var edited = self
         changes += try edited.values(of: typed, for: entry, in: form, replacing: old)
         try edited.apply(changes, to: entry)
         if form.derived.contains("adjust_range") { try edited.includeLimitsInRange(of: entry, in: form) }
@@ -124,8 +124,8 @@ package struct SetupText: Sendable {
 
     /// Returns `nil` if the file has no such entry.
     private func editable(_ entry: ElementName) throws(SetupRefusal) -> TOMLTable? {
-        let tables: [TOMLTable] = Self.tables(of: entry, in: root)
-        guard let table: TOMLTable = tables.first else { return nil }
+        let tables = Self.tables(of: entry, in: root)
+        guard let table = tables.first else { return nil }
         guard tables.count == 1, SetupForm.fitting(table, of: entry.section) != nil else {
             throw SetupRefusal("\(entry) has settings that only sudo covey edit can change")
         }
@@ -137,15 +137,15 @@ package struct SetupText: Sendable {
         of typed: [String: String], for entry: ElementName, in form: SetupForm, replacing old: TOMLTable?
     ) throws(SetupRefusal) -> [(key: String, value: String?)] {
         let fields = form.fields.filter { $0.key.name != form.nameKey }
-        if let other: String = typed.keys.filter({ key in !fields.contains { $0.key.name == key } }).min() {
+        if let other = typed.keys.filter({ key in !fields.contains { $0.key.name == key } }).min() {
             throw SetupRefusal("this form has no field \(quoted(other))")
         }
-        let hasNewDestination: Bool = typed["url"].map { $0 != old?.string("url") } ?? false
+        let hasNewDestination = typed["url"].map { $0 != old?.string("url") } ?? false
         var changes: [(key: String, value: String?)] = []
         for (declaration, field, need) in fields {
-            let key: String = declaration.name
-            guard let text: String = typed[key], !text.isEmpty else {
-                let isKept: Bool = typed[key] == nil && old?[key] != nil
+            let key = declaration.name
+            guard let text = typed[key], !text.isEmpty else {
+                let isKept = typed[key] == nil && old?[key] != nil
                 if need == .required, !isKept { throw SetupRefusal("this is needed", at: key) }
                 if isKept, field.input == .secret, hasNewDestination {
                     throw SetupRefusal("enter it again, as the address has changed", at: key)
@@ -156,14 +156,14 @@ package struct SetupText: Sendable {
             guard text.utf8.count <= Self.valueBytes else { throw SetupRefusal("this is too long", at: key) }
             switch field.input {
             case .number:
-                guard let number: Double = Threshold.number(in: text) else {
+                guard let number = Threshold.number(in: text) else {
                     throw SetupRefusal("this must be a number without a unit, such as 16.5", at: key)
                 }
                 if number != old?.number(key) { changes.append((key, Self.text(of: number))) }
             case .secret: changes.append((key, TOMLText.quoted(try addSecret(text, of: entry, key: key))))
             default:
-                let items: [String] = field.takesList(for: declaration) ? Self.items(in: text) : [text]
-                let quoted: [String] = items.map(TOMLText.quoted)
+                let items = field.takesList(for: declaration) ? Self.items(in: text) : [text]
+                let quoted = items.map(TOMLText.quoted)
                 changes.append((key, quoted.count == 1 ? quoted[0] : TOMLText.array(quoted)))
             }
         }
@@ -174,7 +174,7 @@ package struct SetupText: Sendable {
     private static func items(in text: String) -> [String] {
         var items: [String] = []
         for part in text.split(whereSeparator: ",;".contains) {
-            let item: String = part.split(separator: " ").joined(separator: " ")
+            let item = part.split(separator: " ").joined(separator: " ")
             if items.last?.allSatisfy({ $0.isLetter || ",-".contains($0) }) == true {
                 items[items.count - 1] += "," + item
             } else if !item.isEmpty {
@@ -188,9 +188,9 @@ package struct SetupText: Sendable {
     private mutating func addSecret(_ secret: String, of entry: ElementName, key: String) throws(SetupRefusal) -> String
     {
         guard !secret.utf8.contains(where: { $0 < 0x20 }) else { throw SetupRefusal("this must be one line", at: key) }
-        let stem: String = Names.isPlain(entry.name) ? "\(entry.section)-\(entry.name)" : entry.section
-        let ending: Substring = key.prefix { $0 != "_" }
-        var name: String = "\(stem).\(ending)"
+        let stem = Names.isPlain(entry.name) ? "\(entry.section)-\(entry.name)" : entry.section
+        let ending = key.prefix { $0 != "_" }
+        var name = "\(stem).\(ending)"
         for number in 2... {
             guard fileNames.contains(name) else { break }
             name = "\(stem)-\(number).\(ending)"
@@ -202,15 +202,15 @@ package struct SetupText: Sendable {
 
     /// Lets the everyday link move the limits of a control by twice their distance, in either direction.
     private mutating func includeLimitsInRange(of entry: ElementName, in form: SetupForm) throws(SetupRefusal) {
-        guard let table: TOMLTable = Self.tables(of: entry, in: root).first else { return }
-        let limits: [Double] = form.required.compactMap(table.number)
-        guard let low: Double = limits.min(), let high: Double = limits.max() else { return }
+        guard let table = Self.tables(of: entry, in: root).first else { return }
+        let limits = form.required.compactMap(table.number)
+        guard let low = limits.min(), let high = limits.max() else { return }
         if case .array(let items) = table["adjust_range"]?.item.value, items.count == 2,
             items[0].number ?? high <= low, items[1].number ?? low >= high
         {
             return
         }
-        let ends: [Double] = [low - 2 * (high - low), high + 2 * (high - low)]
+        let ends = [low - 2 * (high - low), high + 2 * (high - low)]
         let rounded: [Double] = [min((ends[0] * 1e6).rounded() / 1e6, low), max((ends[1] * 1e6).rounded() / 1e6, high)]
         try apply([("adjust_range", low == high ? nil : TOMLText.array(rounded.map(Self.text)))], to: entry)
     }
@@ -219,16 +219,16 @@ package struct SetupText: Sendable {
     private mutating func apply(_ changes: [(key: String, value: String?)]?, to entry: ElementName) throws(SetupRefusal)
     {
         let unsafe = SetupRefusal("\(entry) is written in a way that only sudo covey edit can change")
-        let before: TOMLTable? = root
-        let old: TOMLTable? = Self.tables(of: entry, in: before).first
+        let before = root
+        let old = Self.tables(of: entry, in: before).first
         var file = ConfigurationText(text)
-        let position: Int? = old.flatMap { file.position(ofHeaderAt: $0.position.line) }
+        let position = old.flatMap { file.position(ofHeaderAt: $0.position.line) }
         guard old == nil || position != nil else { throw unsafe }
-        var expected: [String: String] = old.map(Self.settings) ?? [:]
+        var expected = old.map(Self.settings) ?? [:]
         if let changes {
             var table = position.map { file.tables[$0] } ?? ConfigurationText("[[\(entry.section)]]").tables[1]
             for (key, value) in changes {
-                let parsed: TOMLItem? = value.flatMap { TOMLTable(Array("value = \($0)".utf8))?["value"]?.item }
+                let parsed = value.flatMap { TOMLTable(Array("value = \($0)".utf8))?["value"]?.item }
                 guard expected[key].map({ Array($0.utf8) }) != parsed.map({ Array(TOMLText.text(of: $0).utf8) }) else {
                     continue
                 }
@@ -252,7 +252,7 @@ package struct SetupText: Sendable {
 
     /// Returns the tables of all other entries, by their sections.
     private static func settings(of root: TOMLTable?, except entry: ElementName) -> [String: [[String: String]]] {
-        let own: [TextPosition] = tables(of: entry, in: root).map(\.position)
+        let own = tables(of: entry, in: root).map(\.position)
         let sections = (root?.entries ?? []).map { section in
             (section.key, section.item.tables.filter { !own.contains($0.position) }.map(settings))
         }

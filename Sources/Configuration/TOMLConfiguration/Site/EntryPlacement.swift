@@ -20,13 +20,13 @@ package struct EntryPlacement: Sendable {
         _ entries: [FileEntry], hasSiteBroker: Bool, replacedBroker: String? = nil,
         obstacles: [ElementName: String] = [:]
     ) {
-        let replaced: ElementName? = replacedBroker.map { ElementName("broker", $0) }
-        let entries: [FileEntry] = entries.filter { $0.name != replaced }
+        let replaced = replacedBroker.map { ElementName("broker", $0) }
+        let entries = entries.filter { $0.name != replaced }
         let siteBroker = ElementName("broker", SiteConfiguration.brokerName)
-        let lacksSiteBroker: Bool = !hasSiteBroker && !entries.contains { $0.name == siteBroker }
+        let lacksSiteBroker = !hasSiteBroker && !entries.contains { $0.name == siteBroker }
         reasons = obstacles
         for entry in entries where reasons[entry.name] == nil {
-            let needsAddress: Bool = lacksSiteBroker && entry.needs.contains(siteBroker)
+            let needsAddress = lacksSiteBroker && entry.needs.contains(siteBroker)
             reasons[entry.name] = entry.obstacle ?? (needsAddress ? "the site file has no `address`" : nil)
         }
         var count: Int
@@ -40,7 +40,7 @@ package struct EntryPlacement: Sendable {
     }
 
     private func reason(for entry: FileEntry) -> String? {
-        if let relay: ElementName = entry.relays.first(where: { reasons[$0] != nil }) {
+        if let relay = entry.relays.first(where: { reasons[$0] != nil }) {
             return "it switches \(relay.name)"
         }
         return entry.needs.first { reasons[$0] != nil }.map { "it needs \($0)" }
@@ -52,16 +52,16 @@ extension GatewayConfiguration {
     ///
     /// - Returns: `reason` says why the entry cannot move to the site file; it is `nil` if it can.
     package var localEntries: [(name: ElementName, reason: String?)] {
-        guard let entries: [FileEntry] = file.map({ FileEntries($0, beside: siteElements).all }) else { return [] }
-        let hasSiteBroker: Bool = siteElements.contains(ElementName("broker", SiteConfiguration.brokerName))
+        guard let entries = file.map({ FileEntries($0, beside: siteElements).all }) else { return [] }
+        let hasSiteBroker = siteElements.contains(ElementName("broker", SiteConfiguration.brokerName))
         let placement = EntryPlacement(entries, hasSiteBroker: hasSiteBroker)
-        var seen: Set<ElementName> = siteElements
+        var seen = siteElements
         return entries.filter { seen.insert($0.name).inserted }.map { ($0.name, placement.reasons[$0.name]) }
     }
 
     /// Returns this configuration with only these entries.
     package func keeping(only names: Set<ElementName>) -> GatewayConfiguration {
-        var kept: GatewayConfiguration = self
+        var kept = self
         kept.brokers.removeAll { !names.contains(ElementName("broker", $0.name)) }
         kept.devices.removeAll { !names.contains(ElementName("device", $0.id)) }
         kept.uploads.removeAll { !names.contains(ElementName("upload", $0.name)) }

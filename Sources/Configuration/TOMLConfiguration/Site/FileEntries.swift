@@ -41,7 +41,7 @@ package struct FileEntries: Sendable {
     package init(_ file: SettingsFile, beside other: Set<ElementName> = []) {
         _ = try? file.read(files: .none) { document in
             document.otherNames = other.bySection
-            let storage: StorageConfiguration = document.section("storage", "", StorageConfiguration.init)
+            let storage = document.section("storage", "", StorageConfiguration.init)
             read(Elements(document, gateway: "(gateway)", storage: storage), in: document)
         }
     }
@@ -78,16 +78,16 @@ private struct EntryReader {
     init(document: DocumentReader) { self.document = document }
 
     func entry(_ broker: Located<BrokerConfiguration>) -> FileEntry {
-        var entry: FileEntry = entry("broker", broker.value.name, at: broker.position)
+        var entry = entry("broker", broker.value.name, at: broker.position)
         if !broker.value.shared { entry.obstacle = entry.obstacle ?? "it has shared = false" }
         return entry
     }
 
     func entry(_ located: Located<DeviceConfiguration>, among devices: [DeviceConfiguration]) -> FileEntry {
-        let device: DeviceConfiguration = located.value
-        var entry: FileEntry = entry("device", device.id, at: located.position, connector: device.source)
+        let device = located.value
+        var entry = entry("device", device.id, at: located.position, connector: device.source)
         if device.source.reach == .board { entry.obstacle = entry.obstacle ?? "each board would read its own" }
-        let partners: [String] =
+        let partners =
             device.protections.interlock + devices.filter { $0.protections.interlock.contains(device.id) }.map(\.id)
         entry.needs =
             Self.names("broker", [device.mqtt?.broker]) + Self.names("device", partners)
@@ -96,23 +96,23 @@ private struct EntryReader {
     }
 
     func entry(_ upload: Located<UploadConfiguration>) -> FileEntry {
-        var entry: FileEntry = entry("upload", upload.value.name, at: upload.position, connector: upload.value.target)
+        var entry = entry("upload", upload.value.name, at: upload.position, connector: upload.value.target)
         entry.needs = Self.names("broker", [upload.value.target.brokerUse?.broker])
         return entry
     }
 
     func entry(_ located: Located<NotifierConfiguration>) -> FileEntry {
-        let notifier: NotifierConfiguration = located.value
-        var entry: FileEntry = entry("notify", notifier.name, at: located.position, connector: notifier.target)
+        let notifier = located.value
+        var entry = entry("notify", notifier.name, at: located.position, connector: notifier.target)
         entry.needs =
             Self.names("broker", [notifier.target.broker]) + Self.names("notify", [notifier.policy.fallback?.primary])
         return entry
     }
 
     func entry(_ located: Located<AlarmRule>) -> FileEntry {
-        let alarm: AlarmRule = located.value
-        var entry: FileEntry = entry("alarm", alarm.name, at: located.position)
-        let keys: [String] = alarm.limitKeys + (alarm.when + alarm.unless).compactMap(\.threshold.key)
+        let alarm = located.value
+        var entry = entry("alarm", alarm.name, at: located.position)
+        let keys = alarm.limitKeys + (alarm.when + alarm.unless).compactMap(\.threshold.key)
         // The site reaches the notifier of a board for as long as that lives.
         entry.needs = Self.buckets(of: keys)
         entry.relays = Self.names("device", [alarm.command.first, alarm.clearCommand.first])
@@ -121,7 +121,7 @@ private struct EntryReader {
     }
 
     func entry(_ control: Located<ControlRule>) -> FileEntry {
-        var entry: FileEntry = entry("control", control.value.name, at: control.position)
+        var entry = entry("control", control.value.name, at: control.position)
         entry.relays = Self.names("device", control.value.devices)
         entry.needs = entry.relays + Self.buckets(of: control.value.stateKeys)
         return entry
@@ -131,10 +131,10 @@ private struct EntryReader {
         -> FileEntry
     {
         var entry = FileEntry(name: ElementName(section, name), line: position.line)
-        guard let declared: TableDeclaration = sections.first(where: { $0.name == section })?.table else {
+        guard let declared = sections.first(where: { $0.name == section })?.table else {
             return entry
         }
-        let variant: VariantDeclaration? = declared.variants.first { $0.name == connector?.name }
+        let variant = declared.variants.first { $0.name == connector?.name }
         var obstacles: [String] = []
         if let variant, !variant.isAllowedInSite { obstacles.append("\(variant.title) belongs to one board") }
         for setting in table(section, at: position)?.entries ?? [] {
@@ -157,8 +157,8 @@ private struct EntryReader {
 
     /// Returns `true` for a server at a loopback address, and for a listener at one address of the board.
     private static func isOfThisBoard(_ setting: TOMLTable.Entry) -> Bool {
-        let hosts: [String] = texts(setting).compactMap { text in
-            let authority: String = Address.parts(text)?.authority ?? text
+        let hosts = texts(setting).compactMap { text in
+            let authority = Address.parts(text)?.authority ?? text
             return Address.split(String(authority.split(separator: "@").last ?? ""))?.host
         }
         if setting.key == "listen" { return hosts.contains { !["0.0.0.0", "::"].contains($0) } }
@@ -166,7 +166,7 @@ private struct EntryReader {
     }
 
     private static func texts(_ setting: TOMLTable.Entry) -> [String] {
-        let items: [TOMLItem] = if case .array(let items) = setting.item.value { items } else { [setting.item] }
+        let items = if case .array(let items) = setting.item.value { items } else { [setting.item] }
         return items.compactMap { if case .string(let text) = $0.value { text } else { nil } }
     }
 

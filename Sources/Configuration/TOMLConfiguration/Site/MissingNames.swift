@@ -13,7 +13,7 @@ extension GatewayConfiguration {
         (missingNames + siteFaults(notifiersOfPeers: notifiersOfPeers)).conditions(
             .nameMissing, others: { "\($0) more entries name something that this gateway lacks" }
         ) {
-            let what: String = $0.name.isEmpty ? "a [[\($0.section)]]" : "the [[\($0.section)]] \(quoted($0.name))"
+            let what = $0.name.isEmpty ? "a [[\($0.section)]]" : "the [[\($0.section)]] \(quoted($0.name))"
             return Condition(.nameMissing, $0.user, "\($0.user) lacks \(what)")
         }
     }

@@ -18,8 +18,8 @@ extension GatewayConfiguration {
         attachment: @escaping (String) -> String?,
         localTwin: @escaping (String) -> String? = { _ in nil }
     ) throws(ConfigurationErrors) -> GatewayConfiguration {
-        let localNames: Set<ElementName> = self.file.map { FileEntries($0).sharedNames } ?? []
-        let local: GatewayConfiguration = missingNames.isEmpty ? self : completed(by: FileEntries(file).sharedNames)
+        let localNames = self.file.map { FileEntries($0).sharedNames } ?? []
+        let local = missingNames.isEmpty ? self : completed(by: FileEntries(file).sharedNames)
         var comparable = Elements()
         _ = try? file.read(files: .none, attachments: { localTwin($0) ?? attachment($0) }) {
             $0.otherNames = localNames.bySection
@@ -96,8 +96,8 @@ private struct Merger {
         merged.buckets = merge("state", local.buckets, shared.buckets, comparable.buckets, by: \.name)
         merged.notifiers = merge(
             "notify", local.monitoring.notifiers, shared.notifiers, comparable.notifiers, by: \.name)
-        let ofSite: [String] = shared.notifiers.map(\.value).defaultNames
-        let ofBoard: [String] = local.monitoring.notifiers.defaultNames
+        let ofSite = shared.notifiers.map(\.value).defaultNames
+        let ofBoard = local.monitoring.notifiers.defaultNames
         merged.alarms = merge(
             "alarm", local.monitoring.alarms.map { $0.falling(backTo: ofSite).resolved },
             shared.alarms.map { Located($0.value.falling(backTo: ofBoard), at: $0.position) },

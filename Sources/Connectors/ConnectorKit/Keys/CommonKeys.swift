@@ -10,7 +10,7 @@ extension TableReader {
     /// The key `broker`. It may be left out if the file has only one, or has none and the other file has only one.
     package func broker() -> String? {
         let (own, isComplete) = document.names(of: "broker")
-        let other: [String] = (document.otherNames?["broker"] ?? []).filter { !own.contains($0) }
+        let other = (document.otherNames?["broker"] ?? []).filter { !own.contains($0) }
         let (names, meant) = (own + other, own.isEmpty ? other : own)
         let name = value(
             "broker", .identifier.checked("name") { _ in }, default: meant.count == 1 && !has("broker") ? meant[0] : "",

@@ -19,8 +19,8 @@ package final class TopicDescriptions: Sendable, Equatable {
         let onlyUnits = Self.descriptions(in: catalogs.filter { $0.source.format == .zigbee2mqtt })
         let others = Self.descriptions(in: catalogs.filter { $0.source.format != .zigbee2mqtt })
         topics = others.merging(onlyUnits) { $0.merging($1) { first, _ in first } }
-        let entities: [Entity] = catalogs.flatMap(\.allEntities)
-        let sleeping: Set<String> = Set(entities.filter(\.source.isOfSleeper).map(\.device))
+        let entities = catalogs.flatMap(\.allEntities)
+        let sleeping = Set(entities.filter(\.source.isOfSleeper).map(\.device))
         sleepers = Set(entities.filter { sleeping.contains($0.device) }.map(\.topic))
         digest = [topics.hashValue, sleepers.hashValue].hashValue
     }
@@ -61,10 +61,10 @@ private final class DescribingDecoder: Decoder {
     }
 
     func decode(_ message: Message) -> Decoded {
-        var decoded: Decoded = decoder.decode(message)
+        var decoded = decoder.decode(message)
         if descriptions.sleepers.contains(message.topic) { decoded.isOfSleeper = true }
-        guard let paths: [String: SeriesTraits] = descriptions.topics[message.topic] else { return decoded }
-        let first: UInt8? = message.payload.first { $0 > 0x20 }
+        guard let paths = descriptions.topics[message.topic] else { return decoded }
+        let first = message.payload.first { $0 > 0x20 }
         guard first == UInt8(ascii: "{") || first == UInt8(ascii: "[") else {
             if decoded.measurements.count == 1 { decoded.descriptions[decoded.measurements[0].metric] = paths[""] }
             return decoded
@@ -75,7 +75,7 @@ private final class DescribingDecoder: Decoder {
     }
 
     private func descriptionsByMetric(of paths: [String: SeriesTraits], in topic: String) -> [String: SeriesTraits] {
-        if let known: [String: SeriesTraits] = described.withLock({ $0[topic] }) { return known }
+        if let known = described.withLock({ $0[topic] }) { return known }
         var found: [String: SeriesTraits] = [:]
         for (path, traits) in paths.sorted(by: { $0.key < $1.key }) {
             for metric in settings.metrics(at: path, in: topic) { found[metric] = traits }

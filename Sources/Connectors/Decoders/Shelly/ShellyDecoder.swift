@@ -74,9 +74,9 @@ struct ShellyDecoder: Decoder {
 
     /// Each renewal of Covey's own timer would be two readings. A timer of another length is the owner's.
     private static func removeValues(of timer: DeadManTimer, from decoded: inout Decoded) {
-        let duration: String = "switch:\(timer.channel).timer_duration"
-        let start: String = "switch:\(timer.channel).timer_started_at"
-        let seconds: Double? = decoded.measurements.first { $0.metric == duration }?.value.asNumber
+        let duration = "switch:\(timer.channel).timer_duration"
+        let start = "switch:\(timer.channel).timer_started_at"
+        let seconds = decoded.measurements.first { $0.metric == duration }?.value.asNumber
         guard seconds == nil || seconds == Double(timer.seconds) else { return }
         decoded.measurements.removeAll { $0.metric == duration || $0.metric == start }
     }
@@ -95,9 +95,9 @@ struct ShellyDecoder: Decoder {
 
     /// A refusal gives nothing. A component that the status lacks is gone.
     private func answer(_ json: JSONValue, for component: String, _ decoded: inout Decoded) throws(Rejection) {
-        guard let status: JSONValue = json["result"] else { return }
+        guard let status = json["result"] else { return }
         decoded.isAnswer = true
-        guard let values: JSONValue = status[component] else { return decoded.addAbsent(component) }
+        guard let values = status[component] else { return decoded.addAbsent(component) }
         try decoded.add(values, as: component, skipping: Self.skipped, units: Units.shelly)
     }
 
@@ -163,22 +163,22 @@ extension ShellyDecoder {
     /// Returns the levels that name a device from Gen 2 on; `nil` for other topics.
     private static func prefix(of levels: [String]) -> [String]? {
         guard !levels.contains("shellies") || levels.contains("events") else { return nil }
-        let end: Int? = levels.lastIndex { ["events", "status"].contains($0) } ?? levels.lastIndex(of: "#")
+        let end = levels.lastIndex { ["events", "status"].contains($0) } ?? levels.lastIndex(of: "#")
         return end.flatMap { $0 > 0 ? Array(levels[..<$0]) : nil }
     }
 
     fileprivate static func impliedTopics(of levels: [String]) -> (prefix: [String], endings: [String])? {
-        if let prefix: [String] = prefix(of: levels) { return (prefix, ["online", answerLevel + "/+/rpc"]) }
+        if let prefix = prefix(of: levels) { return (prefix, ["online", answerLevel + "/+/rpc"]) }
         return levels.firstIndex(of: "shellies").map { (Array(levels.prefix($0 + 2)), ["online"]) }
     }
 
     /// Other values are not asked for. The status has the last one of a Bluetooth sensor, which may be long dead.
     fileprivate static func question(for wanted: DecoderKind.Wanted) -> Message? {
-        guard let prefix: String = prefix(of: wanted.levels)?.joined(separator: "/"),
+        guard let prefix = prefix(of: wanted.levels)?.joined(separator: "/"),
             sentOnChange.includes(wanted.metric, .number(0))
         else { return nil }
-        let source: String = Escaped.json("\(prefix)/\(answerLevel)/\(wanted.metric.prefix { $0 != "." })")
-        let request: String = #"{"id":0,"src":\#(source),"method":"Shelly.GetStatus"}"#
+        let source = Escaped.json("\(prefix)/\(answerLevel)/\(wanted.metric.prefix { $0 != "." })")
+        let request = #"{"id":0,"src":\#(source),"method":"Shelly.GetStatus"}"#
         return Message(topic: prefix + "/rpc", payload: Array(request.utf8))
     }
 }

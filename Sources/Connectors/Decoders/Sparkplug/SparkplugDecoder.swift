@@ -112,8 +112,8 @@ extension DecoderKind {
         sender: { SparkplugTopic($0.topic).map { Sender($0.name) } },
         question: { wanted in
             // An entry for one node has its names in the topic.
-            let levels: [String] = wanted.levels + ["#", "#", "#"]
-            let names: [String] = wanted.name.contains("/") ? TopicFilter.split(wanted.name).map(String.init) : []
+            let levels = wanted.levels + ["#", "#", "#"]
+            let names = wanted.name.contains("/") ? TopicFilter.split(wanted.name).map(String.init) : []
             let (group, node) = names.isEmpty ? (levels[1], levels[3]) : (names[0], names[1])
             return SparkplugHost.rebirthRequest(at: "\(levels[0])/\(group)/NCMD/\(node)", time: wanted.time)
         },

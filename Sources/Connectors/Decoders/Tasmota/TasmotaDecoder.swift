@@ -68,11 +68,11 @@ package struct TasmotaDecoder: Decoder {
 
     /// Returns `true` if one level of the topic is `cmnd`.
     private static func isCommand(topic: String) -> Bool {
-        var topic: String = topic
+        var topic = topic
         return topic.withUTF8 { bytes in
-            var start: Int = 0
+            var start = 0
             while start < bytes.count {
-                let end: Int = bytes[start...].firstIndex(of: UInt8(ascii: "/")) ?? bytes.count
+                let end = bytes[start...].firstIndex(of: UInt8(ascii: "/")) ?? bytes.count
                 if end - start == 4, bytes[start..<end].elementsEqual("cmnd".utf8) { return true }
                 start = end + 1
             }
@@ -161,10 +161,10 @@ private struct TasmotaUnits {
     /// The name of a number, and that of the object around it; `nil` for other values.
     private static func names(of leaf: LeafCollector.Found) -> (group: ArraySlice<UInt8>, name: String)? {
         guard case .number = leaf.value else { return nil }
-        var rest: ArraySlice<UInt8> = leaf.path[...]
-        guard var last: ArraySlice<UInt8> = rest.popLastComponent() else { return nil }
+        var rest = leaf.path[...]
+        guard var last = rest.popLastComponent() else { return nil }
         // The phases of an energy meter are array elements: ENERGY.Voltage.0.
-        if last.allSatisfy({ (0x30...0x39).contains($0) }), let before: ArraySlice<UInt8> = rest.popLastComponent() {
+        if last.allSatisfy({ (0x30...0x39).contains($0) }), let before = rest.popLastComponent() {
             last = before
         }
         return (rest.popLastComponent() ?? [], String(decoding: last, as: UTF8.self))
@@ -186,8 +186,8 @@ private struct TasmotaUnits {
 extension ArraySlice<UInt8> {
     /// Removes and returns the last part of a dotted path that is not empty; `nil` if there is none.
     fileprivate mutating func popLastComponent() -> ArraySlice<UInt8>? {
-        guard let last: Int = lastIndex(where: { $0 != UInt8(ascii: ".") }) else { return nil }
-        let start: Int = self[..<last].lastIndex(of: UInt8(ascii: ".")).map { $0 + 1 } ?? startIndex
+        guard let last = lastIndex(where: { $0 != UInt8(ascii: ".") }) else { return nil }
+        let start = self[..<last].lastIndex(of: UInt8(ascii: ".")).map { $0 + 1 } ?? startIndex
         defer { self = self[..<start] }
         return self[start...last]
     }
@@ -198,7 +198,7 @@ extension DecoderKind {
         "tasmota", keys: [.paths, .units, .timeZone], sendsLocalTime: true, topics: { _ in ["tele/{device}/SENSOR"] },
         question: { wanted in
             // Without a payload it changes no setting, and `STATE` and `SENSOR` follow at once.
-            guard var topic: [String] = TasmotaDecoder.periodicPrefix(of: wanted.levels) else { return nil }
+            guard var topic = TasmotaDecoder.periodicPrefix(of: wanted.levels) else { return nil }
             // Tasmota's names have capitals, unlike those of Zigbee, Shelly and ESPHome.
             if wanted.mayBeForeign, wanted.metric.first?.isLowercase == true { return nil }
             topic[topic.firstIndex(of: "tele") ?? 0] = "cmnd"

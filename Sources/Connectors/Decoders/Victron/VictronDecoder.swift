@@ -38,7 +38,7 @@ extension DecoderKind {
         "victron", topicUse: .metrics, topics: { _ in ["N/#"] },
         sender: { VictronDecoder.Topic($0.topic).map { Sender($0.device) } },
         question: { wanted in
-            guard let root: Int = wanted.levels.firstIndex(of: "N"), wanted.name.count(where: { $0 == "/" }) == 2
+            guard let root = wanted.levels.firstIndex(of: "N"), wanted.name.count(where: { $0 == "/" }) == 2
             else { return nil }
             let topic: [String] = wanted.levels[..<root] + ["R", wanted.name, wanted.metric.replacing(".", with: "/")]
             return Message(topic: topic.joined(separator: "/"), payload: [])

@@ -42,7 +42,7 @@ struct FileDriver: LocalDriver {
             }
             if known.count > 2 * Limits.readingsPerMessage { known = [:] }
             for path in paths { known.updateValue(level.map { Self.deviceName(of: path, at: $0) }, forKey: path) }
-            let sensors: [Sensor] = Dictionary(grouping: known.keys.sorted(), by: { known[$0] ?? nil }).map {
+            let sensors = Dictionary(grouping: known.keys.sorted(), by: { known[$0] ?? nil }).map {
                 Sensor(name: $0.key, files: $0.value)
             }
             try await poll(sensors, present: paths, port)
@@ -52,11 +52,11 @@ struct FileDriver: LocalDriver {
     /// Delivers one result for each file. A failed read is repeated after all others, as long as that does not delay
     /// the next poll.
     private func poll(_ sensors: [Sensor], present: [String], _ port: any LocalPort) async throws {
-        let nextPoll: MonotonicInstant = port.clock.now.advanced(by: settings.interval)
-        let pause: Duration = min(Self.retryPause, settings.interval / Self.attempts)
-        var failures: [Failure] = try await read(sensors, present: present, port)
+        let nextPoll = port.clock.now.advanced(by: settings.interval)
+        let pause = min(Self.retryPause, settings.interval / Self.attempts)
+        var failures = try await read(sensors, present: present, port)
         for _ in 1..<Self.attempts where !failures.isEmpty {
-            let needed: Duration = failures.reduce(pause) { $0 + $1.duration }
+            let needed = failures.reduce(pause) { $0 + $1.duration }
             guard port.clock.now.advanced(by: needed) <= nextPoll else { break }
             try await port.clock.sleep(for: pause)
             failures = try await read(failures.map(\.sensor), present: present, port)
@@ -76,7 +76,7 @@ struct FileDriver: LocalDriver {
             for group in Dictionary(grouping: sensor.files, by: metric).values.sorted(by: { $0[0] < $1[0] }) {
                 try Task.checkCancellation()
                 port.heartbeat()
-                let start: MonotonicInstant = port.clock.now
+                let start = port.clock.now
                 decoded.add { () throws(Rejection) in
                     try read(try Self.only(of: group, present: group.filter(present.contains)), raw: &raw)
                 }

@@ -53,7 +53,7 @@ extension GPIOSource {
                 try await Task.sleep(for: limit)
                 return nil
             }
-            let first: Sample? = try await group.next() ?? nil
+            let first = try await group.next() ?? nil
             group.cancelAll()
             // On a busy board, the driver may fail to open its line only after the limit.
             while let result = await group.nextResult() {

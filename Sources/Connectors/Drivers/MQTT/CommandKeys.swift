@@ -58,7 +58,7 @@ extension MQTTOutput {
             "exclusive", .flag, default: false,
             "Set this if no other gateway has `commands` for this device. Otherwise the holder of a duty sends them."
         )
-        let declared: Duration? = table.optional(
+        let declared = table.optional(
             "dead_man_timer", timer, unset: "10 min while a rule keeps a Tasmota or Shelly on", inSite: true,
             field: FormField(.duration, "Switches itself off without a gateway", suggestions: ["off"]),
             "The device switches itself off after this time, unless a gateway renews the timer. In `verbs`, `{timer}` is replaced by this time in seconds."

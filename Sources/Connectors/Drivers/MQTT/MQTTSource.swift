@@ -49,7 +49,7 @@ package struct MQTTSource: DriverConnector {
                 "base_topic", .topic, default: format.defaultBase,
                 shown: "`homeassistant`, `zigbee2mqtt` or `tasmota/discovery`", inSite: true,
                 "The prefix of the discovery topics.")
-            let describes: Bool? = table.optional(
+            let describes = table.optional(
                 "describe", .flag, unset: "`false`", inSite: true,
                 "The entry creates no devices. Its announcements only give units, kinds and display names to the values that other entries read."
             )

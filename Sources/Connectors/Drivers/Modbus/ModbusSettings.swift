@@ -77,7 +77,7 @@ package struct ModbusSettings: DriverConnector {
                 "Set this if no other gateway writes to this device. Otherwise the holder of a duty does."
             )
         }
-        let safe: Bool? = table.when(table.has("relay"), "with `relay`") { table.networkRelaySafeLevel() }
+        let safe = table.when(table.has("relay"), "with `relay`") { table.networkRelaySafeLevel() }
         return CommandTerms(timeout: timeout, isExclusive: isExclusive ?? true, safeLevel: safe)
     }
 

@@ -21,7 +21,7 @@ struct URLDriver: LocalDriver {
                 // One byte beyond the limit shows that the payload is too long.
                 call.answerBytes = Limits.payloadBytes + 1
                 var answer = await HTTPSink.perform(call, with: request, by: Self.transport)
-                let wantsBasic: Bool = answer.asksForBasic && !answer.asksForDigest && settings.mayUseBasic
+                let wantsBasic = answer.asksForBasic && !answer.asksForDigest && settings.mayUseBasic
                 if request.username != nil, request.usesDigest ? wantsBasic : answer.asksForDigest {
                     request.usesDigest.toggle()
                     answer = await HTTPSink.perform(call, with: request, by: Self.transport)

@@ -37,7 +37,7 @@ struct URLSettings: DriverConnector {
         isShared = table.isShared()
         guard let request else { return nil }
         self.request = request
-        let declared: Bool? = usesDigest.flatMap(\.self)
+        let declared = usesDigest.flatMap(\.self)
         self.request.usesDigest = declared ?? (request.username != nil && !request.url.lowercased().hasPrefix("https:"))
         mayUseBasic = declared != true
         if format.decoder == .shelly { format.decoding.metric = Self.component(in: request.url) }

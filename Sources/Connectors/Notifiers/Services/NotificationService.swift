@@ -111,12 +111,12 @@ enum NotificationService: String, CaseIterable {
     /// Returns the title, and the links to the web UI. Those have no token, as the server and all subscribers see them.
     /// The action opens the page, which acknowledges with the token that the phone has.
     private static func ntfyMembers(of notification: NotificationContent) -> String {
-        var members: [String] = [#""title":\#(Escaped.json(shortened(notification.title)))"#]
-        guard let page: String = notification.pageURL else { return members[0] }
+        var members = [#""title":\#(Escaped.json(shortened(notification.title)))"#]
+        guard let page = notification.pageURL else { return members[0] }
         members.append(#""click":\#(Escaped.json(page + (notification["alarm"] == nil ? "" : "#alarms")))"#)
-        if notification["state"] == "active", let rule: String = notification.rule {
-            let alarm: String = "\(rule): \(notification["series"] ?? "")"
-            let url: String = Escaped.json(page + "#alarms?ack=" + alarm.percentEncoded())
+        if notification["state"] == "active", let rule = notification.rule {
+            let alarm = "\(rule): \(notification["series"] ?? "")"
+            let url = Escaped.json(page + "#alarms?ack=" + alarm.percentEncoded())
             members.append(#""actions":[{"action":"view","label":"Acknowledge","url":\#(url),"clear":true}]"#)
         }
         return members.joined(separator: ",")

@@ -19,7 +19,7 @@ extension RemoteControl {
         -> [String: [UInt8]]
     {
         func topic(_ component: String) -> String { "\(prefix)/\(component)/covey/\(entity.id)/config" }
-        var texts: [String: String] = ["command_topic": commandTopic]
+        var texts = ["command_topic": commandTopic]
         switch kind {
         case .relay(let isOn):
             texts.merge(["name": "Relay", "payload_on": "on", "payload_off": "off"]) { $1 }
@@ -29,7 +29,7 @@ extension RemoteControl {
             ]
         case .controlledRelay(let override):
             texts.merge(["name": "Mode", "command_template": Self.overrideTemplate]) { $1 }
-            let configuration: [UInt8] = entity.configuration(texts, availability: [presence]) {
+            let configuration = entity.configuration(texts, availability: [presence]) {
                 $0.list("options", ["auto", "on", "off"])
             }
             return [
@@ -41,7 +41,7 @@ extension RemoteControl {
             texts["command_template"] = "adjust \(limit.rule) \(limit.key) {{ value }}"
             texts["unit_of_measurement"] = limit.series.flatMap { units[$0] }
             texts["mode"] = "box"
-            let configuration: [UInt8] = entity.configuration(texts, availability: [presence]) { json in
+            let configuration = entity.configuration(texts, availability: [presence]) { json in
                 json.member("min", number: limit.range.lowerBound)
                 json.member("max", number: limit.range.upperBound)
                 json.member("step", number: limit.range.upperBound - limit.range.lowerBound > 2 ? 0.1 : 0.001)

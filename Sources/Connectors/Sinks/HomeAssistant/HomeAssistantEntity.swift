@@ -58,7 +58,7 @@ struct HomeAssistantEntity {
     func configuration(availability: [String], classes found: HomeAssistantClasses.Choice, meaning: SeriesMeaning)
         -> [UInt8]
     {
-        var texts: [String: String] = ["name": meaning.name ?? series.metric]
+        var texts = ["name": meaning.name ?? series.metric]
         texts["device_class"] = found.device
         if meaning.role == .diagnostic { texts["entity_category"] = "diagnostic" }
         if kind == .number { (texts["unit_of_measurement"], texts["state_class"]) = (found.unit, found.state) }

@@ -154,9 +154,9 @@ package actor HomeAssistantSink: SessionSink {
     }
 
     private func announceRenamed() async {
-        let old: [DeviceID: Catalogue.Names] = exchange(&names, with: context.traits.names())
+        let old = exchange(&names, with: context.traits.names())
         guard old != names else { return }
-        let renamed: Set<Series> = announced.filter { old[$0.device] != names[$0.device] }
+        let renamed = announced.filter { old[$0.device] != names[$0.device] }
         announced.subtract(renamed)
         _ = await publish(renamed, for: .reading)
     }
@@ -166,11 +166,11 @@ package actor HomeAssistantSink: SessionSink {
         guard link.connectionAge != nil else { return }
         var wanted: [String: [UInt8]] = [:]
         for control in await context.controls() {
-            let messages: [String: [UInt8]] = control.messages(
+            let messages = control.messages(
                 as: entity(of: control.series, kind: .text), prefix: prefix, presence: presence, units: units)
             wanted.merge(control.isWithdrawn ? messages.mapValues { _ in [] } : messages) { $1 }
         }
-        let topics: [String] = Set(controlTopics.keys).union(wanted.keys).sorted()
+        let topics = Set(controlTopics.keys).union(wanted.keys).sorted()
         for topic in topics where wanted[topic] == nil || controlTopics[topic] != wanted[topic] {
             guard await retain(wanted[topic] ?? [], at: topic) == .accepted else { return }
             controlTopics[topic] = wanted[topic].map(Optional.some)
@@ -189,7 +189,7 @@ package actor HomeAssistantSink: SessionSink {
         await turn.enter()
         defer { turn.leave() }
         guard link.connectionAge != nil, !isAvailable.isEmpty else { return }
-        let living: Set<Series> = await livingSeries()
+        let living = await livingSeries()
         guard await deleteEvictedDevices(except: Set(living.map(\.device))) == .accepted else { return }
         _ = await publishAvailability(of: Set(isAvailable.keys), living: living)
         if showsEnds { _ = await publishEnds(of: Array(isCurrent.keys), ended: context.ended()) }
@@ -197,17 +197,17 @@ package actor HomeAssistantSink: SessionSink {
 
     /// Removes their entities from Home Assistant, and their retained topics from the broker.
     private func deleteEvictedDevices(except alive: Set<DeviceID>) async -> SendOutcome {
-        let evicted: [DeviceID: String?] = owners.filter { !alive.contains($0.key) && context.wasEvicted($0.key) }
+        let evicted = owners.filter { !alive.contains($0.key) && context.wasEvicted($0.key) }
         guard !evicted.isEmpty else { return .accepted }
         var topics: [String] = []
-        let series: [Series: HomeAssistantEntity.Kind] = kinds.filter { evicted[$0.key.device] != nil }
+        let series = kinds.filter { evicted[$0.key.device] != nil }
         for (series, kind) in series {
             let entity = HomeAssistantEntity(series, kind: kind, gateway: evicted[series.device] ?? nil)
             topics += ["\(prefix)/\(entity.component)/covey/\(entity.id)/config", entity.stateTopic]
             if showsEnds { topics.append(entity.valueAvailabilityTopic) }
         }
         topics += evicted.map { HomeAssistantEntity.availabilityTopic(of: $0.key, gateway: $0.value) }
-        let outcome: SendOutcome = await forEach(topics) { await self.retain([], at: $0) }
+        let outcome = await forEach(topics) { await self.retain([], at: $0) }
         guard outcome == .accepted else { return outcome }
         for device in evicted.keys {
             owners[device] = nil
@@ -232,8 +232,8 @@ package actor HomeAssistantSink: SessionSink {
 
     private func publish(series: Series, isCurrent current: Bool) async -> SendOutcome {
         let entity = HomeAssistantEntity(series, kind: .number, gateway: owner(of: series.device))
-        let payload: [UInt8] = Array((current ? "online" : "offline").utf8)
-        let outcome: SendOutcome = await retain(payload, at: entity.valueAvailabilityTopic)
+        let payload = Array((current ? "online" : "offline").utf8)
+        let outcome = await retain(payload, at: entity.valueAvailabilityTopic)
         if outcome == .accepted { isCurrent[series] = current }
         return outcome
     }
@@ -256,8 +256,8 @@ package actor HomeAssistantSink: SessionSink {
         if items.isEmpty { return .omitted }
         let devices = Dictionary(grouping: items, by: \.series.device)
         let living = devices.keys.allSatisfy { isAvailable[$0] == true } ? [] : await livingSeries()
-        let needsEnds: Bool = showsEnds && items.contains { isCurrent[$0.series] != true }
-        let ended: Set<Series> = needsEnds ? await context.ended() : []
+        let needsEnds = showsEnds && items.contains { isCurrent[$0.series] != true }
+        let ended = needsEnds ? await context.ended() : []
         // On a slow link, the first devices need not wait for the announcements of all.
         for group in Self.groups(of: devices) {
             var outcome = await forEach(group) {
@@ -370,7 +370,7 @@ package actor HomeAssistantSink: SessionSink {
         let kind = kinds[series] ?? HomeAssistantEntity.Kind(item.value)
         kinds[series] = kind
         owners[series.device] = .some(owner)
-        let entity: HomeAssistantEntity = entity(of: series, kind: kind)
+        let entity = entity(of: series, kind: kind)
         let meaning = context.traits.meaning(series, kind == .number)
         let choice = classes.of(series, kind: kind, meaning: meaning)
         // A peer may have published a newer value, and Home Assistant would take the fall of a counter for a new meter.

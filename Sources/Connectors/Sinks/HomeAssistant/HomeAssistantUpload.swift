@@ -26,7 +26,7 @@ struct HomeAssistantUpload: SinkConnector {
                 "Sets the device class and state class of matching series, such as `{ \"meter/volume\" = \"water total_increasing\" }`."
             )
             ?? HomeAssistantClasses()
-        let showsUnavailable: Bool? = table.optional(
+        let showsUnavailable = table.optional(
             "show_unavailable", .flag, unset: "`true`", inSite: true,
             "Shows an entity as unavailable while its value has ended, as after a last will or a probe's failure.")
         showsEnds = showsUnavailable ?? true

@@ -105,7 +105,7 @@ final class KafkaProducer {
     }
 
     private func failure(_ code: rd_kafka_resp_err_t) -> Failure {
-        let advice: String? =
+        let advice =
             switch code {
             case RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART: "create it, or change `topic`"
             case RD_KAFKA_RESP_ERR_TOPIC_AUTHORIZATION_FAILED: "the user needs to describe and write it"

@@ -38,7 +38,7 @@ final class PostgresConnection {
         defer { for text in keys + values { free(UnsafeMutablePointer(mutating: text)) } }
         (self.library, self.timeout, connection) = (library, timeout, library.PQconnectdbParams(keys, values, 1))
         guard library.PQstatus(connection) == CONNECTION_OK, library.PQsetnonblocking(connection, 1) == 0 else {
-            var failure: Failure = lastFailure
+            var failure = lastFailure
             if tls.isImplied, ["SSL", "certificate"].contains(where: failure.message.contains) {
                 failure.message += "; set `ca_file` for its certificate, or choose an sslmode in `url`"
             }

@@ -14,18 +14,18 @@ struct PostgresTLS {
 
     /// Blocks while it resolves the host.
     init(url: String, caFile: String?) {
-        let parameters: [Substring] = url.drop { $0 != "?" }.dropFirst().split(separator: "&")
+        let parameters = url.drop { $0 != "?" }.dropFirst().split(separator: "&")
         func value(_ key: String) -> Substring? {
             parameters.last { $0.hasPrefix(key + "=") }?.dropFirst(key.count + 1)
         }
-        let server: Substring? = Address.parts(url)?.authority.split(separator: "@", omittingEmptySubsequences: false)
+        let server = Address.parts(url)?.authority.split(separator: "@", omittingEmptySubsequences: false)
             .last
         // Any other text is the path of a socket.
         let hosts: [String] = (value("hostaddr") ?? value("host") ?? server ?? "").split(separator: ",").compactMap {
             Address.split(String($0))?.host
         }
-        let isUnspecified: Bool = value("sslmode") == nil && caFile == nil
-        let local: [(address: String, hasPublicAddress: Bool)] = isUnspecified ? hosts.compactMap(privateAddress) : []
+        let isUnspecified = value("sslmode") == nil && caFile == nil
+        let local = isUnspecified ? hosts.compactMap(privateAddress) : []
         isImplied = isUnspecified && local.count < hosts.count
         // Without TLS, libpq must not try the public address of such a host.
         if !isImplied, local.contains(where: \.hasPublicAddress) {
@@ -33,7 +33,7 @@ struct PostgresTLS {
         }
         if isImplied || caFile != nil { settings.append(("sslmode", "verify-full")) }
         // With authorities, `require` would verify too.
-        if let file: String = caFile
+        if let file = caFile
             ?? (isImplied || value("sslmode")?.hasPrefix("verify-") == true ? Self.systemAuthorities : nil)
         {
             settings.append(("sslrootcert", file))

@@ -59,8 +59,8 @@ struct GatewayBackend: Sendable {
     }
 
     func query(_ request: APIRequest) async throws -> APIResponse {
-        let wantsCSV: Bool = request.field(QueryCSV.requestField.name) == QueryCSV.requestField.value
-        let query: QueryRequest = try request.read { try QueryRequest(&$0) }
+        let wantsCSV = request.field(QueryCSV.requestField.name) == QueryCSV.requestField.value
+        let query = try request.read { try QueryRequest(&$0) }
         return .lines(try await source.history.query(query, csv: wantsCSV ? QueryCSV() : nil))
     }
 

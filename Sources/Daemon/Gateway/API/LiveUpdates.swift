@@ -20,7 +20,7 @@ actor LiveUpdates {
         let snapshot = await source.snapshot()
         var values = JSONWriter()
         let core = snapshot.core
-        let newest: [NewestValue] = source.context.newestValues(of: core, node: snapshot.node)
+        let newest = source.context.newestValues(of: core, node: snapshot.node)
         let all = Array(zip(newest, await source.context.verdicts(on: newest, in: core)))
         let changed = all.filter { sent?.contains(ReadingPosition($0, $1)) == false }.shuffled()
         sent = Set(all.map(ReadingPosition.init)).subtracting(changed.dropFirst(Self.limit).map(ReadingPosition.init))

@@ -39,11 +39,11 @@ struct CalibrationWatch {
             of: [context.live.changes, context.core.newSeries, context.sharedCatalogue.changes, task.meters.changes],
             clock: context.clock)
         var seen: Set<Series> = []
-        var revision: Int = -1
+        var revision = -1
         var nextScan = context.clock.now
         while await changes.next() {
-            let before: [Series: DialEdit] = calibrations
-            let edition: Int = context.live.edition
+            let before = calibrations
+            let edition = context.live.edition
             await recordEdits()
             // A declaration may make a known series a counter.
             if exchange(&revision, with: context.sharedCatalogue.revision) != revision { seen = [] }
@@ -61,7 +61,7 @@ struct CalibrationWatch {
 
     private mutating func recordEdits() async {
         for (series, earlier) in calibrations {
-            let present: DialEdit? = calibration(of: series)
+            let present = calibration(of: series)
             guard present != earlier else { continue }
             calibrations[series] = present
             if let present { await recordExchange(of: series, from: earlier, to: present) }
@@ -69,11 +69,11 @@ struct CalibrationWatch {
     }
 
     private mutating func addCounters(except seen: inout Set<Series>) async {
-        let isSite: Bool = context.configuration.site != nil
-        let all: [Series] = await context.core.read { core in
+        let isSite = context.configuration.site != nil
+        let all = await context.core.read { core in
             (core.latest.allEntries + (isSite ? core.copiedLatest.allEntries : [])).map(\.stored.reading.series)
         }
-        let catalogue: Catalogue = context.catalogue
+        let catalogue = context.catalogue
         let earlier = exchange(&seen, with: Set(all))
         for series in all where !earlier.contains(series) {
             let name = Series(device: series.device, metric: series.metric)
@@ -86,33 +86,33 @@ struct CalibrationWatch {
 
     /// Returns `nil` if no `[[device]]` reads the series.
     private func calibration(of series: Series) -> DialEdit? {
-        let elements: [DeviceConfiguration] = context.configuration.elements(of: series.device, in: context.directory)
+        let elements = context.configuration.elements(of: series.device, in: context.directory)
         guard !elements.isEmpty else { return nil }
-        let rule: ValueRule? = elements.lazy.compactMap { $0.rules.rule(forStored: series.metric) }.first
-        let metric: String = rule?.rename == nil ? series.metric : rule?.pattern.pattern ?? ""
-        let ofRegister: Double? = elements.lazy.compactMap { ($0.source as? ModbusSettings)?.scale(of: metric) }.first
+        let rule = elements.lazy.compactMap { $0.rules.rule(forStored: series.metric) }.first
+        let metric = rule?.rename == nil ? series.metric : rule?.pattern.pattern ?? ""
+        let ofRegister = elements.lazy.compactMap { ($0.source as? ModbusSettings)?.scale(of: metric) }.first
         return DialEdit(factor: (rule?.scale ?? 1) * (ofRegister ?? 1), addend: rule?.offset ?? 0, unit: rule?.unit)
     }
 
     private func recordExchange(of series: Series, from old: DialEdit, to new: DialEdit) async {
-        let factor: Double = new.factor / old.factor
+        let factor = new.factor / old.factor
         let edit = DialEdit(factor: factor, addend: new.addend - factor * old.addend, unit: new.unit)
         guard factor != 1 || edit.addend != 0, factor.isFinite, edit.addend.isFinite else { return }
         let own = LogOwners.Owner(node: context.node, name: context.name)
-        let board: String? = context.board(of: series.device, storedBy: own)
+        let board = context.board(of: series.device, storedBy: own)
         let numbers: [String] = [new.factor, new.addend].map {
             String(decoding: Value.number($0).plainText, as: UTF8.self)
         }
-        let reason: String = "an edit to scale \(numbers[0]) and offset \(numbers[1])"
-        let last: Correction? = context.catalogue.corrections.last {
+        let reason = "an edit to scale \(numbers[0]) and offset \(numbers[1])"
+        let last = context.catalogue.corrections.last {
             $0.series == series && $0.board == board && $0.edit != nil
         }
         // A peer has recorded the same edit of the site file.
         guard last?.reason != reason else { return }
         // Gateways that get the edit together make one correction, and another edit in that minute gets another id.
-        let now: UnixTime = context.clock.timestamp.wall
-        let start: Int64 = now.rawValue / Self.minute * Self.minute
-        let end: Int64 = start + 2 * Self.minute + Int64(reason.stableHash % 1000)
+        let now = context.clock.timestamp.wall
+        let start = now.rawValue / Self.minute * Self.minute
+        let end = start + 2 * Self.minute + Int64(reason.stableHash % 1000)
         var exchange = Correction(.exchange, of: series, on: board, in: start..<end, at: now)
         exchange.reason = reason
         exchange.edit = edit
@@ -127,7 +127,7 @@ struct CalibrationWatch {
     private func lastTotal(of name: Series, in unit: String?, after lastEdit: Correction?) async -> Double? {
         guard context.configuration.device(configuredAs: name.device.rawValue)?.pulseMeter != nil else { return nil }
         let series = Series(device: name.device, metric: name.metric, unit: unit)
-        guard let newest: Reading = await context.core.read({ $0.latest.reading(of: series)?.reading }) else {
+        guard let newest = await context.core.read({ $0.latest.reading(of: series)?.reading }) else {
             return nil
         }
         // The first total after the last edit may not be durable yet.
@@ -143,7 +143,7 @@ struct CalibrationWatch {
                     json.member("metric", series.metric)
                     json.member("scale", number: calibration.factor)
                     json.member("offset", number: calibration.addend)
-                    if let unit: String = calibration.unit { json.member("unit", unit) }
+                    if let unit = calibration.unit { json.member("unit", unit) }
                 }
             }
         }

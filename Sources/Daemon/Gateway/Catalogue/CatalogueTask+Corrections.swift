@@ -14,7 +14,7 @@ extension CatalogueTask {
     func save(_ correction: Correction, by author: String?) async throws(APIError) {
         try await store(correction, by: author)
         guard correction.action == .exchange else { return }
-        let reason: String = "its input \(correction.series) has changed its dial"
+        let reason = "its input \(correction.series) has changed its dial"
         if correction.isUndone {
             for var other in context.catalogue.corrections
             where other.reason == reason && other.times == correction.times && !other.isUndone {
@@ -24,7 +24,7 @@ extension CatalogueTask {
             }
             return
         }
-        let shift: DialEdit? = await shift(by: correction)
+        let shift = await shift(by: correction)
         for rule in context.configuration.monitoring.derived
         where [.sum, .difference].contains(rule.function) && rule.inputs.contains(correction.series.description) {
             var other = Correction(
@@ -42,29 +42,29 @@ extension CatalogueTask {
 
     /// Returns how far an edit moves the meter's newest value, and with it a sum; `nil` for another correction.
     private func shift(by correction: Correction) async -> DialEdit? {
-        guard let edit: DialEdit = correction.edit else { return nil }
-        let name: Series = correction.series
-        let newest: Reading? = await context.core.read { core in
+        guard let edit = correction.edit else { return nil }
+        let name = correction.series
+        let newest = await context.core.read { core in
             (core.latest.allEntries + core.copiedLatest.allEntries).map(\.stored.reading)
                 .filter { $0.series.device == name.device && $0.series.metric == name.metric }
                 .max { $0.timestamp.wall < $1.timestamp.wall }
         }
-        let dial: Double = newest?.value.asNumber ?? 0
+        let dial = newest?.value.asNumber ?? 0
         return DialEdit(factor: 1, addend: edit(dial) - dial, unit: edit.unit ?? newest?.series.unit)
     }
 
     /// Writes an entry of the bucket of retirements and corrections; `nil` deletes it. While the bucket is full, the
     /// corrections that were undone first give way.
     func setEntry(_ key: String, to text: String?) async throws(APIError) {
-        let bucket: BuiltInBucket = context.buckets.retirements
-        var undone: ArraySlice<Correction> = context.catalogue.corrections.filter(\.isUndone)[...]
+        let bucket = context.buckets.retirements
+        var undone = context.catalogue.corrections.filter(\.isUndone)[...]
         while true {
             do {
                 try await bucket.set(key, to: text)
                 return await readRetirements()
             } catch {
                 guard error.code == .bodyTooLarge, text?.utf8.count ?? 0 <= StateLimits.valueBytes else { throw error }
-                guard let oldest: Correction = undone.popFirst() else {
+                guard let oldest = undone.popFirst() else {
                     throw APIError(
                         .conflict, "there is no space for more corrections and retirements",
                         hint: "undo some that are no longer needed")
@@ -75,7 +75,7 @@ extension CatalogueTask {
     }
 
     private func store(_ correction: Correction, by author: String?) async throws(APIError) {
-        let valid: [Correction] = context.catalogue.corrections.filter { !$0.isUndone && $0.id != correction.id }
+        let valid = context.catalogue.corrections.filter { !$0.isUndone && $0.id != correction.id }
         let size: Int = (valid + [correction]).reduce(0) {
             $0 + $1.bucketKey.utf8.count + $1.json.utf8.count + StateLimits.entryOverhead
         }

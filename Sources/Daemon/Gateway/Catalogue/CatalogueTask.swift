@@ -34,7 +34,7 @@ struct CatalogueTask: Sendable {
         if let saved = savedDeclarations { shared.change { $0.declarations = saved } }
         let brokers = store.text(for: "shared-brokers", in: Self.space) ?? ""
         shared.sharedBrokers = Set(brokers.split(separator: "\n").map(String.init))
-        let edits: [Correction] = savedEdits.split(separator: "\n").compactMap { Correction(json: String($0)) }
+        let edits = savedEdits.split(separator: "\n").compactMap { Correction(json: String($0)) }
         shared.change { $0.corrections = edits }
     }
 
@@ -98,7 +98,7 @@ struct CatalogueTask: Sendable {
             $0.retirements = Retirements(Dictionary(all) { $1 })
             $0.corrections = corrections.sorted { $0.changedAt < $1.changedAt }
         }
-        let edits: String = context.catalogue.corrections.filter { $0.edit != nil }.map(\.json).joined(separator: "\n")
+        let edits = context.catalogue.corrections.filter { $0.edit != nil }.map(\.json).joined(separator: "\n")
         if edits != savedEdits { store.apply([.put(Self.space, key: "dial-edits", value: Array(edits.utf8))]) }
     }
 
@@ -139,8 +139,8 @@ struct CatalogueTask: Sendable {
 
     private func trimDeclarations() async {
         guard shared.declarations.count > Limits.devices else { return }
-        let readings: [StoredReading] = await context.core.read { $0.latest.all + $0.copiedLatest.all }
-        let inUse: Set<DeviceID> = Set(readings.map(\.reading.series.device)).union(shared.retirements.all.keys)
+        let readings = await context.core.read { $0.latest.all + $0.copiedLatest.all }
+        let inUse = Set(readings.map(\.reading.series.device)).union(shared.retirements.all.keys)
         shared.change { $0.declarations.trim { inUse.contains($0) || context.directory[$0] != nil } }
     }
 

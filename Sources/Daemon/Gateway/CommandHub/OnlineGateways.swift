@@ -21,7 +21,7 @@ final class OnlineGateways: Sendable {
 
     /// Returns `true` if none of the others that are online comes before the gateway by name.
     func isFirst(_ gateway: String, among others: @autoclosure () -> some Sequence<String>) -> Bool {
-        let earlier: Set<String> = names.filter { $0 < gateway }
+        let earlier = names.filter { $0 < gateway }
         return earlier.isEmpty || earlier.isDisjoint(with: others())
     }
 

@@ -13,8 +13,8 @@ extension GatewayContext {
         var conditions: [Condition] = []
         for bridge in Set(configuration.devices.compactMap(\.bridge)).sorted()
         where !sharedCatalogue.retirements.contains(bridge) {
-            let globs: [Glob] = [Glob("\(bridge)/\(Zigbee2MQTTTopic.bridgeState.metric)")]
-            let owners: LogOwners = owners(of: core, node: node)
+            let globs = [Glob("\(bridge)/\(Zigbee2MQTTTopic.bridgeState.metric)")]
+            let owners = owners(of: core, node: node)
             var states: [(isOnline: Bool, time: UnixTime)] = entries(of: core, matching: globs).filter {
                 $0.owner == nil || board(of: bridge, storedBy: owners[$0]) == nil
             }.map(\.stored.reading).map { ($0.value != .flag(false), core.ring.clock.time(of: $0.timestamp).time) }

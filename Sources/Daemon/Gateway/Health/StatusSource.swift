@@ -53,7 +53,7 @@ struct StatusSource: Sendable {
         var connections: [BrokerSnapshot] = []
         for (name, status) in links {
             let stamps = StampsSnapshot(status.stamps, await brokers.links.stampStatus(name), core: core)
-            var snapshot: BrokerSnapshot = brokerSnapshot(name, status, shared: shared[name], stamps: stamps)
+            var snapshot = brokerSnapshot(name, status, shared: shared[name], stamps: stamps)
             if status.isSilent { snapshot.hasOnlySlowSensors = hasOnlySlowSensors(at: name, in: core) }
             connections.append(snapshot)
         }
@@ -89,10 +89,10 @@ struct StatusSource: Sendable {
             + history.hours.conditions + crashes.conditions + ignoredAdjustments
             + files.conditions(isLasting: site.lacks)
         let idle = StatusSnapshot.idleUploads(among: configuration.current.uploads, at: context.clock.timestamp)
-        let wall: UnixTime = context.clock.timestamp.wall
-        let certificates: [Condition] =
+        let wall = context.clock.timestamp.wall
+        let certificates =
             conditions.certificates.conditions(of: configuration, now: now, wall: wall) + web.conditions(at: wall)
-        let bridges: [Condition] = await context.offlineBridges(core)
+        let bridges = await context.offlineBridges(core)
         let twins = await brokers.links.twins.conditions
         return StatusSnapshot(
             gateway: context.name, node: core.identity?.node ?? context.node, version: programVersion,
@@ -177,17 +177,17 @@ struct StatusSource: Sendable {
     }
 
     private func hasOnlySlowSensors(at name: String, in core: GatewayCore) -> Bool {
-        let configuration: GatewayConfiguration = context.configuration
+        let configuration = context.configuration
         guard let broker = configuration.brokers.first(where: { $0.name == name }), !broker.isSilentAlarmDeclared
         else { return false }
-        let catalogue: Catalogue = context.catalogue
-        var hasSlowSensor: Bool = false
+        let catalogue = context.catalogue
+        var hasSlowSensor = false
         for reading in core.latest.all.map(\.reading)
         where !reading.series.device.isReport && reading.series.device != .derived {
-            let elements: [DeviceConfiguration] = configuration.elements(
+            let elements = configuration.elements(
                 of: reading.series.device, in: context.directory)
             guard elements.contains(where: { $0.mqtt?.broker == broker.feed }) else { continue }
-            let meaning: SeriesMeaning = catalogue.meaning(of: reading.series, on: nil).meaning
+            let meaning = catalogue.meaning(of: reading.series, on: nil).meaning
             if meaning.reportInterval != nil {
                 hasSlowSensor = true
             } else if case .number = reading.value {

@@ -60,7 +60,7 @@ final class DeviceDirectory: Sendable {
 
     /// All devices, sorted by name.
     var all: [(id: DeviceID, entry: Entry)] {
-        let present: [DeviceID: Slot] = slots.withLock(\.self)
+        let present = slots.withLock(\.self)
         // Names are much cheaper to sort than entries.
         return present.keys.sorted().compactMap { id in present[id].map { (id, $0.entry) } }
     }
@@ -122,7 +122,7 @@ final class DeviceDirectory: Sendable {
     /// Wakes the driver of an element: with `true` when a rule asks for its values, and with `false` for its timer.
     func questions(to pattern: String) -> Mailbox<Bool> {
         questions.withLock { all in
-            let mailbox: Mailbox<Bool> = all[pattern] ?? Mailbox(capacity: 1, overflow: .dropOldest)
+            let mailbox = all[pattern] ?? Mailbox(capacity: 1, overflow: .dropOldest)
             all[pattern] = mailbox
             return mailbox
         }

@@ -19,7 +19,7 @@ extension DeviceService {
 
     /// Changes and removes devices. Call it when no message of a former topic can arrive any more.
     func finishReload(_ steps: ReloadSteps, _ report: inout ReloadReport) async {
-        let lines: [DeviceID] = await exchangeLines(steps, &report)
+        let lines = await exchangeLines(steps, &report)
         for (id, entry) in context.directory.all where !lines.contains(id) {
             switch steps.change(of: id, configuredAs: entry.pattern) {
             case .none: break
@@ -35,13 +35,13 @@ extension DeviceService {
     /// Changes the GPIO inputs, and returns their ids. All release their lines before any requests one, as a line may
     /// pass to another device. An input that waits after a failure is tried again at once.
     private func exchangeLines(_ steps: ReloadSteps, _ report: inout ReloadReport) async -> [DeviceID] {
-        let inputs: [DeviceConfiguration] = (steps.old.devices + steps.new.devices).filter(\.isGPIOInput)
-        let ids: [DeviceID] = Set(inputs.compactMap { DeviceID(validating: $0.id) }).sorted()
-        let children: TreeNode? = await supervisor.tree()["devices"]
+        let inputs = (steps.old.devices + steps.new.devices).filter(\.isGPIOInput)
+        let ids = Set(inputs.compactMap { DeviceID(validating: $0.id) }).sorted()
+        let children = await supervisor.tree()["devices"]
         var stopped: [DeviceID] = []
         for id in ids {
-            guard let pattern: String = context.directory[id]?.pattern else { continue }
-            var needsStart: Bool = children?[id.rawValue]?.state != .running
+            guard let pattern = context.directory[id]?.pattern else { continue }
+            var needsStart = children?[id.rawValue]?.state != .running
             switch steps.change(of: id, configuredAs: pattern) {
             case .none: break
             case .policy(let device):

@@ -55,7 +55,7 @@ struct DeviceService: Sendable {
         guard let driver = drivers[id] ?? commandHub.drivers[id.rawValue] ?? context.configuration.driver(of: id) else {
             return context.configuration.device(configuredAs: id.rawValue).flatMap(localChild) ?? .passive(id.rawValue)
         }
-        let isMeter: Bool = context.configuration.device(configuredAs: id.rawValue)?.pulseMeter != nil
+        let isMeter = context.configuration.device(configuredAs: id.rawValue)?.pulseMeter != nil
         return ChildSpec(
             id.rawValue, placement: driver.blocksThread ? .ownThread : .pool,
             heartbeat: Heartbeat(deadline: patience.heartbeat),
@@ -63,7 +63,7 @@ struct DeviceService: Sendable {
             exceeded: .quarantine(coolDown: patience.quarantine),
             intensity: ChildSpec.usualIntensity
         ) { child in
-            var port: DriverPort = mailboxes.port(for: id) { child.heartbeat() }
+            var port = mailboxes.port(for: id) { child.heartbeat() }
             port.lastSignOfLife = signsOfLife.beforeStart
             try await driver.run(isMeter ? meters.port(for: id, before: port) : port)
         }

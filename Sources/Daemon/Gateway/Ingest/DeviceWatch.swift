@@ -84,7 +84,7 @@ struct DeviceWatch: Sendable {
     private func exchangeEnds() async {
         let changes = Changes(of: [context.core.gossipChanges], pause: Self.pause, clock: clock)
         var known: Set<ValueEnd> = []
-        var saved: [ValueEnd] = SavedValueEnds(store: store).all
+        var saved = SavedValueEnds(store: store).all
         while await changes.next() {
             await publishSavedEnds(&saved)
             await passOnEndsOfPeers(&known)
@@ -94,10 +94,10 @@ struct DeviceWatch: Sendable {
     /// Publishes the ends from before the start, because a peer that joins later would otherwise use those values. An
     /// end stays in `saved` while a wrong clock could put new readings before it.
     private func publishSavedEnds(_ saved: inout [ValueEnd]) async {
-        let now: Timestamp = clock.timestamp
-        let firstDue: Int = saved.partition { now.isTrusted || $0.timestamp.boot == now.boot }
+        let now = clock.timestamp
+        let firstDue = saved.partition { now.isTrusted || $0.timestamp.boot == now.boot }
         guard firstDue < saved.count else { return }
-        let due: [ValueEnd] = Array(saved[firstDue...])
+        let due = Array(saved[firstDue...])
         saved.removeLast(due.count)
         await context.core.handle(.valuesEnded(due))
     }

@@ -27,7 +27,7 @@ final class EvictedDevices: Sendable {
     /// Removes a device if it has returned.
     func noteReading(of device: DeviceID, at arrival: MonotonicInstant) {
         times.withLock { times in
-            if let evictedAt: MonotonicInstant = times[device], evictedAt < arrival { times[device] = nil }
+            if let evictedAt = times[device], evictedAt < arrival { times[device] = nil }
         }
     }
 }

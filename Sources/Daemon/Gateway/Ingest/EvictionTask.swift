@@ -53,8 +53,8 @@ struct EvictionTask {
                 changes.wake(by: nextScan)
                 continue
             }
-            let revisions: [Int] = signals.map(\.revision)
-            let hasChanged: Bool = exchange(&seenRevisions, with: revisions) != revisions
+            let revisions = signals.map(\.revision)
+            let hasChanged = exchange(&seenRevisions, with: revisions) != revisions
             guard hasChanged || roster.count > roster.limit else { continue }
             guard await mayBeFull else {
                 roster.canEvict = true
@@ -85,40 +85,40 @@ struct EvictionTask {
     private var mayBeFull: Bool {
         get async {
             let (own, copied) = await context.core.read { ($0.latest.count, $0.copiedLatest.count) }
-            let isOwnTableFull: Bool = roster.count >= roster.limit || own > DeviceEviction.seriesLimit
+            let isOwnTableFull = roster.count >= roster.limit || own > DeviceEviction.seriesLimit
             return isOwnTableFull || copied >= Limits.devices || !context.evictedDevices.isEmpty
         }
     }
 
     private mutating func evict() async {
-        let ids: Set<DeviceID> = Set(roster.ids).union(context.directory.all.map(\.id))
+        let ids = Set(roster.ids).union(context.directory.all.map(\.id))
         noteAdmissions()
         admissions = admissions.filter { ids.contains($0.key) }
-        let entries: Entries = context.entries(of: await context.core.read { $0 }, matching: [], values: 2)
+        let entries = context.entries(of: await context.core.read { $0 }, matching: [], values: 2)
         for entry in entries {
             if let arrival = entry.arrival { context.evictedDevices.noteReading(of: entry.device, at: arrival) }
         }
-        let isProtected: (DeviceID) -> Bool = await protection(entries)
+        let isProtected = await protection(entries)
 
-        let candidates: [Candidate] = await ownCandidates(ids, entries)
+        let candidates = await ownCandidates(ids, entries)
         let plan = eviction.plan(for: candidates, now: context.clock.now, isProtected: isProtected)
         roster.canEvict = plan.canEvict
         await removeOwn(plan.evicted, entries.filter { $0.owner == nil && plan.evicted.contains($0.device) })
 
-        let byPeer: [NodeID?: Entries] = Dictionary(grouping: entries.filter { $0.owner != nil }, by: \.owner)
-        var room: Int = DeviceEviction.seriesLimit
+        let byPeer = Dictionary(grouping: entries.filter { $0.owner != nil }, by: \.owner)
+        var room = DeviceEviction.seriesLimit
         // All peers share one table of series, so the one with the most gets what the others leave.
         for case (let peer?, let copies) in byPeer.sorted(by: { $0.value.count < $1.value.count }) {
             // The peer limits the rate of its evictions itself.
             var unlimited = DeviceEviction()
-            let evicted: Set<DeviceID> = unlimited.plan(
+            let evicted = unlimited.plan(
                 for: self.candidates(ofPeer: copies), seriesLimit: room, now: context.clock.now,
                 isProtected: isProtected
             ).evicted
-            let removed: Entries = copies.filter { evicted.contains($0.device) }
+            let removed = copies.filter { evicted.contains($0.device) }
             room -= copies.count - removed.count
             guard !removed.isEmpty else { continue }
-            let elsewhere: [DeviceID] = entries.filter { $0.owner != peer }.map(\.device)
+            let elsewhere = entries.filter { $0.owner != peer }.map(\.device)
             context.evictedDevices.insert(evicted.subtracting(elsewhere), at: context.clock.now)
             context.peerValues.forget(evicted, of: peer)
             await context.core.handle(.devicesEvicted(evicted, owner: peer))
@@ -134,21 +134,21 @@ struct EvictionTask {
         for id in ids {
             var candidate = Candidate(id, isInTable: true)
             candidate.isRetired = context.sharedCatalogue.retirements.contains(id)
-            let health: DeviceHealth? = await context.directory[id]?.device.health
-            let signs: [MonotonicInstant] = [health?.activeAt, health?.activeOnPeerAt].compactMap(\.self)
-            if let last: MonotonicInstant = signs.max() ?? admissions[id] { candidate.lastHeard = .inThisRun(last) }
+            let health = await context.directory[id]?.device.health
+            let signs = [health?.activeAt, health?.activeOnPeerAt].compactMap(\.self)
+            if let last = signs.max() ?? admissions[id] { candidate.lastHeard = .inThisRun(last) }
             candidates[id] = candidate
         }
         for entry in entries where entry.owner == nil {
             candidates[entry.device, default: Candidate(entry.device, isInTable: false)].seriesCount += 1
         }
-        let now: Timestamp = context.clock.timestamp
+        let now = context.clock.timestamp
         for entry in entries { candidates[entry.device]?.observe(entry, at: now) }
         return Array(candidates.values)
     }
 
     private func candidates(ofPeer entries: Entries) -> [Candidate] {
-        let now: Timestamp = context.clock.timestamp
+        let now = context.clock.timestamp
         return Dictionary(grouping: entries, by: \.device).map { device, series in
             var candidate = Candidate(device, isInTable: !device.isReport && device != .derived)
             candidate.seriesCount = series.count
@@ -159,22 +159,22 @@ struct EvictionTask {
 
     /// Returns a test for the devices that must stay: configured ones, and those that a rule of any gateway watches.
     private func protection(_ entries: Entries) async -> (DeviceID) -> Bool {
-        let configuration: GatewayConfiguration = context.live.adjusted
-        var ruleSet: RuleSet = configuration.ruleSet
+        let configuration = context.live.adjusted
+        var ruleSet = configuration.ruleSet
         ruleSet.adopt(context.catalogue)
-        let isWatched: (DeviceID, [Series]) -> Bool = ruleSet.watchTest
-        var series: [DeviceID: [Series]] = Dictionary(grouping: entries.map(\.stored.reading.series), by: \.device)
+        let isWatched = ruleSet.watchTest
+        var series = Dictionary(grouping: entries.map(\.stored.reading.series), by: \.device)
         // These need not be stored yet.
         for (id, entry) in context.directory.all { series[id, default: []] += await entry.device.series }
-        let isReadByPeer: @Sendable (Series) -> Bool = await rules.engine.watchTestOfPeers
-        let retirements: Retirements = context.sharedCatalogue.retirements
-        let configured: [DeviceID] = configuration.devices.compactMap { element in
+        let isReadByPeer = await rules.engine.watchTestOfPeers
+        let retirements = context.sharedCatalogue.retirements
+        let configured = configuration.devices.compactMap { element in
             element.isPattern ? element.bridge : DeviceID(validating: element.id)
         }
-        let fixed: Set<DeviceID> = Set(configured + DeviceID.reserved(hasDerivedSeries: true))
+        let fixed = Set(configured + DeviceID.reserved(hasDerivedSeries: true))
         return { device in
             guard !fixed.contains(device) else { return true }
-            let known: [Series] = series[device] ?? []
+            let known = series[device] ?? []
             return isWatched(device, known) || !retirements.contains(device) && known.contains(where: isReadByPeer)
         }
     }
@@ -193,7 +193,7 @@ struct EvictionTask {
         for device in evicted.sorted() {
             roster.remove(device)
             context.directory.layouts.setLayouts(nil, of: device)
-            guard let entry: DeviceDirectory.Entry = context.directory[device] else { continue }
+            guard let entry = context.directory[device] else { continue }
             context.directory.remove(device)
             devices.discovery.finds.offer(Discovery.Find(device: device, pattern: entry.pattern))
             context.log.line(
@@ -204,7 +204,7 @@ struct EvictionTask {
         await context.core.handle(.devicesEvicted(evicted, owner: nil))
         // A new connection publishes all values of the core, so this comes last. A returned device keeps its topics.
         await context.core.read { core in
-            let links: [PublishLink] = topics.links
+            let links = topics.links
             for (series, topic) in deletions where core.latest.reading(of: series) == nil {
                 for link in links { link.offerLatest(topic: link.topicRoot + topic, payload: []) }
             }

@@ -28,7 +28,7 @@ struct LocalFeed: LocalPort {
     func report(isOn: Bool) { devices.commandHub.report(isOn: isOn, of: pattern) }
 
     func waitForQuestion(until end: MonotonicInstant) async throws -> Bool {
-        let questions: Mailbox<Bool> = context.directory.questions(to: pattern)
+        let questions = context.directory.questions(to: pattern)
         let timer = clock.schedule(at: end) { questions.offer(false) }
         defer { timer.cancel() }
         return try await questions.next(upTo: 1)?.first ?? false
@@ -47,7 +47,7 @@ struct LocalFeed: LocalPort {
         }
         try await devices.duties.perform({ duty }) {
             heartbeat()
-            let device: Device? = DeviceID(validating: pattern).flatMap { context.directory[$0] }?.device
+            let device = DeviceID(validating: pattern).flatMap { context.directory[$0] }?.device
             await device?.activeOnPeer(now: clock.now)
             await device?.leaveToPeer(topic: nil, at: clock.timestamp.uptime)
         } _: {

@@ -63,23 +63,23 @@ final class PulseMeters: Sendable {
     }
 
     private func receive(_ samples: [Sample], from device: DeviceID) {
-        guard let last: Sample = samples.last else { return }
+        guard let last = samples.last else { return }
         state.withLock { state in
             state.table.note(last, of: device)
             state.lastSamples[device] = last
-            guard let earlier: [Sample] = state.waiting[device] else { return mailboxes.offer(samples, from: device) }
+            guard let earlier = state.waiting[device] else { return mailboxes.offer(samples, from: device) }
             state.waiting[device] = earlier.prefix(1) + [last]
         }
     }
 
     /// Call it before a device adopts new rules. It returns when the old rules have converted their last sample.
     func prepare(for new: DeviceConfiguration) async {
-        guard let meter: PulseMeter = new.pulseMeter else { return }
-        let isEdited: Bool = state.withLock { state in
+        guard let meter = new.pulseMeter else { return }
+        let isEdited = state.withLock { state in
             guard state.table.isEdited(meter) else { return false }
             state.edition = nil
             // The installer sees the new total without waiting for a pulse.
-            let repeated: Sample? = state.lastSamples[meter.device].map { last in
+            let repeated = state.lastSamples[meter.device].map { last in
                 var sample = Sample(metric: last.metric, value: last.value, timestamp: context.clock.timestamp)
                 sample.traits = last.traits
                 return sample
@@ -93,14 +93,14 @@ final class PulseMeters: Sendable {
     /// Saves the pulses with the present configuration. Call it also at a stop, as a `deadband` keeps the last pulses
     /// out of the ring.
     func save() async {
-        let meters: [PulseMeter] = context.configuration.devices.compactMap(\.pulseMeter)
-        let devices: [DeviceID] = meters.map(\.device)
-        let stored: [StoredReading] = await context.core.read { core in
+        let meters = context.configuration.devices.compactMap(\.pulseMeter)
+        let devices = meters.map(\.device)
+        let stored = await context.core.read { core in
             func time(_ stored: StoredReading) -> UnixTime { core.ring.clock.time(of: stored.reading.timestamp).time }
             return core.latest.all.filter { devices.contains($0.reading.series.device) }.sorted { time($0) < time($1) }
         }
         state.withLock { state in
-            let edited: [DeviceID] = state.table.configure(meters, stored: stored, at: context.clock.timestamp)
+            let edited = state.table.configure(meters, stored: stored, at: context.clock.timestamp)
             for device in edited where state.waiting[device] == nil { state.waiting[device] = [] }
             state.waiting = state.waiting.filter { devices.contains($0.key) }
             state.lastSamples = state.lastSamples.filter { devices.contains($0.key) }

@@ -29,28 +29,28 @@ final class SignsOfLife: Sendable {
     /// Call it after the newest readings are restored, and before any driver runs.
     func restore() async {
         guard !outputs.isEmpty else { return }
-        let saved: StoredReadingRecord? = store.get(Self.key, in: .identity).flatMap {
+        let saved = store.get(Self.key, in: .identity).flatMap {
             StoredReadingRecord(encoded: $0)
         }
-        let newest: Timestamp? = await newest(besides: saved?.stored)
+        let newest = await newest(besides: saved?.stored)
         restored.withLock { $0 = newest }
     }
 
     /// Call it once in each `interval`.
     func save(unlessStoredWithin interval: Duration) async {
         guard outputs.contains(where: { $0.level == true }) else { return }
-        let now: Timestamp = context.clock.timestamp
-        let limit: Timestamp = now.earlier(by: Microseconds(interval.nanoseconds / 1000))
-        if let newest: Timestamp = await newest(besides: nil), limit.isEarlier(than: newest) { return }
+        let now = context.clock.timestamp
+        let limit = now.earlier(by: Microseconds(interval.nanoseconds / 1000))
+        if let newest = await newest(besides: nil), limit.isEarlier(than: newest) { return }
         let sign = Reading(series: Series(device: .health, metric: Self.key), timestamp: now, value: .flag(true))
         let stored = StoredReading(log: LogID(0), offset: .zero, reading: sign)
         store.put(StoredReadingRecord(stored: stored, owner: nil).encoded, for: Self.key, in: .identity)
     }
 
     private func newest(besides saved: StoredReading?) async -> Timestamp? {
-        let boot: BootID = context.clock.timestamp.boot
+        let boot = context.clock.timestamp.boot
         return await context.core.read { core in
-            let times: ClockTable = core.ring.clock
+            let times = core.ring.clock
             let stamps: [Timestamp] = (core.latest.all + [saved].compactMap(\.self)).map(\.reading.timestamp)
             // Uploads would wait for the time of another boot whose clock was never set.
             return stamps.filter { $0.boot == boot || times.time(of: $0).isTrusted }

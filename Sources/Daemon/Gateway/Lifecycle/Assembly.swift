@@ -86,7 +86,7 @@ struct Assembly {
 
     /// `covey restore` has stated the gap already, and a new broker lacks the session of the backup.
     private func forgetSessionsAfterRestore(_ core: GatewayActor) async {
-        let marker: String = DataFile.restoreMarker.pattern
+        let marker = DataFile.restoreMarker.pattern
         guard files.isOnDisk(marker) else { return }
         await core.forgetBrokerSessions()
         files.remove(marker)
@@ -275,7 +275,7 @@ struct Assembly {
                 recordRingUse()
             })
         outlets.observed = { [clock, ruleInbox, window = configuration.storage.commitWindow] readings, latest in
-            let now: Timestamp = clock.timestamp
+            let now = clock.timestamp
             topics.announce(readings, latest: latest, commitWindow: { directory[$0]?.window ?? window }, at: now)
             ruleInbox.offer(readings.lazy.map(\.reading), boot: now.boot)
         }

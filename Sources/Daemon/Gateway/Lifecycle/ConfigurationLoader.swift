@@ -45,15 +45,15 @@ package struct ConfigurationLoader: Sendable {
     }
 
     package func load(files: FileCheck) -> Outcome {
-        let bytes: [UInt8]? = try? File.read(path, limit: Self.sizeLimit + 1)
-        let mayBeDamaged: Bool = bytes?.last != UInt8(ascii: "\n") || Self.hasZeros(bytes ?? [])
-        if mayBeDamaged, let copy: Copy = copy,
-            let damage: Damage = damage(of: bytes, comparedWith: copy.configuration.file?.bytes ?? [])
+        let bytes = try? File.read(path, limit: Self.sizeLimit + 1)
+        let mayBeDamaged = bytes?.last != UInt8(ascii: "\n") || Self.hasZeros(bytes ?? [])
+        if mayBeDamaged, let copy,
+            let damage = damage(of: bytes, comparedWith: copy.configuration.file?.bytes ?? [])
         {
             return .damaged(damage, copy)
         }
         // The second call words the error of a file that cannot be read.
-        let loaded: Result<GatewayConfiguration, ConfigurationErrors> =
+        let loaded =
             bytes.map { GatewayConfiguration.load(bytes: $0, path: path, files: files) }
             ?? GatewayConfiguration.load(path: path, files: files)
         switch loaded {
@@ -70,7 +70,7 @@ package struct ConfigurationLoader: Sendable {
         if bytes.isEmpty || Self.hasZeros(bytes) { return .blank }
         guard copy.starts(with: bytes) else { return nil }
         // Some editors write no line break after the last line.
-        let endsWithItsLine: Bool = [UInt8(ascii: "\n"), UInt8(ascii: "\r")].contains(copy[bytes.count])
+        let endsWithItsLine = [UInt8(ascii: "\n"), UInt8(ascii: "\r")].contains(copy[bytes.count])
         return endsWithItsLine ? nil : .cutOff
     }
 
@@ -95,11 +95,11 @@ package struct ConfigurationLoader: Sendable {
 
     /// The folders that may have the copy. The rest of the file may still name the data directory, or its new place.
     private var copyFolders: [String] {
-        let text: String = (try? File.readText(path, limit: Self.sizeLimit)) ?? ""
-        let named: String? = text.split(separator: "\n").first { $0.drop { $0 == " " }.hasPrefix("data_dir") }?
+        let text = (try? File.readText(path, limit: Self.sizeLimit)) ?? ""
+        let named = text.split(separator: "\n").first { $0.drop { $0 == " " }.hasPrefix("data_dir") }?
             .split(separator: "\"").dropFirst().first.map(String.init)
-        let recorded: String = (try? File.readText(recordPath, limit: 4096)) ?? ""
-        let folders: [String?] =
+        let recorded = (try? File.readText(recordPath, limit: 4096)) ?? ""
+        let folders =
             recorded.isEmpty ? [named, Self.serviceFolder ?? Self.defaultFolder] : [recorded, named]
         return folders.compactMap(\.self)
     }
@@ -116,7 +116,7 @@ package struct ConfigurationLoader: Sendable {
     /// Records the data directory in the service's own folder, since a damaged file no longer names it. Otherwise the
     /// copy in a former data directory would be taken for the last one.
     package func record(dataDirectory: String) throws {
-        guard let serviceFolder: String = Self.serviceFolder else { return }
+        guard let serviceFolder = Self.serviceFolder else { return }
         guard File.resolved(dataDirectory) != File.resolved(serviceFolder) else { return try File.remove(recordPath) }
         guard (try? File.readText(recordPath, limit: 4096)) != dataDirectory else { return }
         try File.replace(recordPath, with: Array(dataDirectory.utf8))

@@ -73,8 +73,8 @@ extension Gateway {
     private static func warnAboutOwner(of folder: String, _ logger: Logger) {
         var status = stat()
         guard stat(folder, &status) == 0, ![0, geteuid()].contains(status.st_uid) else { return }
-        let owner: String = getpwuid(status.st_uid).map { String(cString: $0.pointee.pw_name) } ?? "\(status.st_uid)"
-        let remedy: String = "before that user runs the gateway again, run sudo chown -R \(owner) \(folder)"
+        let owner = getpwuid(status.st_uid).map { String(cString: $0.pointee.pw_name) } ?? "\(status.st_uid)"
+        let remedy = "before that user runs the gateway again, run sudo chown -R \(owner) \(folder)"
         logger.warning("\(folder) belongs to user \(owner), who cannot read the files that this run writes; \(remedy)")
     }
 }

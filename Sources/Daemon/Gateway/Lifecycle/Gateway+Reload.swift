@@ -44,11 +44,11 @@ extension Gateway {
     /// `POST /v1/reload`.
     func reload(_ request: APIRequest) async throws -> APIResponse {
         try request.parameters.finish()
-        guard let path: String = site.files.local.file?.path else {
+        guard let path = site.files.local.file?.path else {
             throw APIError(.conflict, "this gateway has no configuration file")
         }
         // A client that leaves must not cancel it halfway.
-        let faults: [String] = await Task { await reload(path: path) }.value
+        let faults = await Task { await reload(path: path) }.value
         guard faults.isEmpty else {
             let error = ErrorDocument {
                 $0.error = "the configuration has errors, and nothing was changed"
@@ -60,7 +60,7 @@ extension Gateway {
     }
 
     private func reload(_ local: GatewayConfiguration, from path: String) async throws(ConfigurationErrors) {
-        let resolution: SiteStore.Resolution = try await site.files.resolve(local).get()
+        let resolution = try await site.files.resolve(local).get()
         let mistakes = resolution.configuration.missingNames.filter { new in
             !context.configuration.missingNames.contains { ($0.user, $0.name) == (new.user, new.name) }
         }

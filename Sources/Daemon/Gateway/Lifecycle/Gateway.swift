@@ -97,7 +97,7 @@ package final class Gateway: Sendable {
     private var limits: LimitRoutes { LimitRoutes(context: context, control: commandHub, task: adjustments) }
 
     func makeBackend() -> GatewayBackend {
-        let limits: LimitRoutes = limits
+        let limits = limits
         return GatewayBackend(
             source: status, values: values,
             catalogue: CatalogueRoutes(history: history, task: catalogue),

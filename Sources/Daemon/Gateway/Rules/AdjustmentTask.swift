@@ -34,12 +34,12 @@ struct AdjustmentTask: Sendable {
 
     /// Deletes the adjusted values that an edit has ended, or they would return with the file's earlier value.
     private func followEdits() async {
-        let changes: Changes = site.surroundings.configurationChanges()
+        let changes = site.surroundings.configurationChanges()
         while await changes.next() {
             for (key, adjustment) in Self.read((try? await bucket.entries()) ?? []) {
                 // The rule is read second, so that a reload in between cannot pair the newest file with an older rule.
-                let hasLaterFile: Bool = hasNewestFile(of: key, since: adjustment.time)
-                guard let rule: any AdjustableRule = live.current.monitoring.rule(withKey: key) else { continue }
+                let hasLaterFile = hasNewestFile(of: key, since: adjustment.time)
+                guard let rule = live.current.monitoring.rule(withKey: key) else { continue }
                 if !adjustment.endsWithEdit {
                     try? await bucket.set(key, to: adjustment.adopting(rule).json)
                 } else if case let rest = adjustment.withoutEdited(in: rule), rest != adjustment, hasLaterFile {
@@ -56,7 +56,7 @@ struct AdjustmentTask: Sendable {
         guard live.current.siteElements.contains(where: { SetupRoutes.key(of: $0) == key }) else {
             return site.surroundings.context.channels.names.known.isEmpty
         }
-        guard let newest: SiteVersion.Header = site.files.machine.versions.first else { return false }
+        guard let newest = site.files.machine.versions.first else { return false }
         return site.files.applied == newest.key && newest.time > time && site.files.trial.held.isEmpty
     }
 

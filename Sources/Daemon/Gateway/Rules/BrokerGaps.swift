@@ -26,34 +26,34 @@ struct BrokerGaps: Sendable {
     mutating func news(_ site: SiteService, _ links: IngestLinks, isHeardByPeers: (DeviceID) -> Bool) async
         -> [RuleInput]
     {
-        let context: GatewayContext = site.surroundings.context
-        let now: Timestamp = context.clock.timestamp
+        let context = site.surroundings.context
+        let now = context.clock.timestamp
         var news: [RuleInput] = []
         // Sensors follow the address only when their connections time out.
-        if case let present:[String] = site.address.holders, !present.isEmpty,
-            case let former:[String] = exchange(&holders, with: present), !former.isEmpty, former != present
+        if case let present = site.address.holders, !present.isEmpty,
+            case let former = exchange(&holders, with: present), !former.isEmpty, former != present
         {
             news += context.devices(at: SiteConfiguration.brokerName).map { .missedChange($0, metric: nil, now) }
         }
         for (name, link) in links.all {
-            let status: LinkStatus = link.status
-            let losses: BrokerLosses =
+            let status = link.status
+            let losses =
                 status.stamps == .verified ? await links.stampStatus(name).losses : BrokerLosses()
             let look = Look(
                 connects: status.connects, losses: losses.missing + losses.periods,
                 runningSince: status.isSessionPresent ? links.runningSince(name) : nil)
-            let earlier: Look = looks.updateValue(look, forKey: name) ?? Look(connects: 1)
+            let earlier = looks.updateValue(look, forKey: name) ?? Look(connects: 1)
             guard look != earlier else { continue }
-            let devices: [DeviceID] = context.devices(at: name)
-            if look.connects > earlier.connects, earlier.connects > 0, let since: MonotonicInstant = status.since {
-                let time: Timestamp = now.earlier(
+            let devices = context.devices(at: name)
+            if look.connects > earlier.connects, earlier.connects > 0, let since = status.since {
+                let time = now.earlier(
                     by: Microseconds(since.duration(to: context.clock.now).nanoseconds / 1000))
                 news += devices.filter { !isHeardByPeers($0) }.map { .reconnected($0, time) }
             }
             if look.losses > earlier.losses { news += devices.map { .missedChange($0, metric: nil, now) } }
             // A site's sensors leave a broker that runs on, when its gateway gives up the address.
-            let hasAddress: Bool = context.configuration.brokers.contains { $0.name == name && $0.siteAddress != nil }
-            if let since: Timestamp = look.runningSince, !hasAddress { news += devices.map { .kept($0, since: since) } }
+            let hasAddress = context.configuration.brokers.contains { $0.name == name && $0.siteAddress != nil }
+            if let since = look.runningSince, !hasAddress { news += devices.map { .kept($0, since: since) } }
         }
         return news
     }
@@ -61,7 +61,7 @@ struct BrokerGaps: Sendable {
 
 extension GatewayContext {
     fileprivate func devices(at broker: String) -> [DeviceID] {
-        let ids: Set<String> = Set(configuration.devices.filter { $0.mqtt?.broker == broker }.map(\.id))
+        let ids = Set(configuration.devices.filter { $0.mqtt?.broker == broker }.map(\.id))
         return directory.all.filter { ids.contains($0.entry.pattern) }.map(\.id)
     }
 }

@@ -21,10 +21,10 @@ extension LimitRoutes {
 
     /// Sets a limit that has arrived by MQTT. The broker's clients may set only those with an `adjust_range`.
     func adjust(_ order: AdjustmentOrder) async -> OrderRefusal? {
-        guard let rule: any AdjustableRule = configuredRule(order.rule), rule.leeway.range != nil else {
+        guard let rule = configuredRule(order.rule), rule.leeway.range != nil else {
             return .invalid("there is no such rule with an adjust_range")
         }
-        var values: Adjustment.Values = adjustmentInForce(of: order.rule)?.values ?? .init(limits: [:], schedule: [])
+        var values = adjustmentInForce(of: order.rule)?.values ?? .init(limits: [:], schedule: [])
         values.limits[order.key] = order.value
         do {
             try await adopt(Adjustment(values, of: rule, by: "MQTT", at: context.clock.timestamp.wall), at: order.rule)

@@ -30,11 +30,11 @@ struct RingReader: Sendable {
     /// - Parameter isCommon: Without a site, says whether peers have the same series.
     func snapshot(isCommon: @Sendable (Series) -> Bool) async -> RingSnapshot {
         let isSite = context.configuration.site != nil
-        let names: SiteNames = context.names
-        let core: GatewayCore = await context.core.read { $0 }
-        let owners: LogOwners = context.owners(of: core, node: context.node)
+        let names = context.names
+        let core = await context.core.read { $0 }
+        let owners = context.owners(of: core, node: context.node)
         return RingSnapshot(of: core, owners: owners, boot: context.clock.timestamp.boot) { series, gateway in
-            let isOwn: Bool = gateway == names.gateway
+            let isOwn = gateway == names.gateway
             guard isSite else { return isOwn || isCommon(series) ? .common : .ofItsBoard }
             if names.isOfSite(series.device, storedBy: gateway) { return .common }
             return !isOwn && names.isCommon(series.device, storedBy: gateway) ? .mayBeOfSite : .ofItsBoard
@@ -43,21 +43,21 @@ struct RingReader: Sendable {
 
     /// Returns when these devices were last known to work. GPIO lines and devices whose will says `online` always do.
     func signsOfLife(of devices: [SiteSeries]) async -> [RuleInput] {
-        var newest: [DeviceID: UnixTime] = Dictionary(devices.map { ($0.series.device, UnixTime(.min)) }) { $1 }
-        let now: UnixTime = context.clock.timestamp.wall
+        var newest = Dictionary(devices.map { ($0.series.device, UnixTime(.min)) }) { $1 }
+        let now = context.clock.timestamp.wall
         for (item, _, hasEnded) in await context.latestOfAll() {
-            guard let known: UnixTime = newest[item.series.device] else { continue }
+            guard let known = newest[item.series.device] else { continue }
             // Sparkplug has this flag in place of a word.
-            let isOnline: Bool = item.series.metric == "online" && item.value == .flag(true) && !hasEnded
+            let isOnline = item.series.metric == "online" && item.value == .flag(true) && !hasEnded
             newest[item.series.device] = max(known, isOnline ? now : item.time)
         }
         return devices.compactMap { source in
-            let device: DeviceID = source.series.device
+            let device = source.series.device
             // Nothing is known here about the drivers of another board.
-            let isSpared: Bool =
+            let isSpared =
                 ![nil, context.names.gateway].contains(source.board) || context.directory.isOnline(device)
                 || context.configuration.device(configuredAs: device.rawValue)?.gpio != nil
-            let time: UnixTime? = isSpared ? now : newest[device].flatMap { $0 == UnixTime(.min) ? nil : $0 }
+            let time = isSpared ? now : newest[device].flatMap { $0 == UnixTime(.min) ? nil : $0 }
             return time.map { .signOfLife(source, $0) }
         }
     }

@@ -230,9 +230,9 @@ actor RuleRunner {
         await define()
         readSetpoints()
         let isAlone = site.duties.machine.presentPeers.isEmpty
-        var gaps: BrokerGaps = gaps
+        var gaps = gaps
         // Peers have heard what this gateway has missed of a common series.
-        let news: [RuleInput] = await gaps.news(site, ring.links) { [rules] in
+        let news = await gaps.news(site, ring.links) { [rules] in
             !isAlone && (rules.isSite || rules.isOfSharedBroker($0))
         }
         self.gaps = gaps
@@ -249,14 +249,14 @@ actor RuleRunner {
     private func lookForSignsOfLife() async {
         guard context.clock.uptime - lastLookForSigns >= Self.signInterval else { return }
         lastLookForSigns = context.clock.uptime
-        let devices: [SiteSeries] = engine.quietDevices
+        let devices = engine.quietDevices
         if !devices.isEmpty { step(.inputs(await ring.signsOfLife(of: devices))) }
     }
 
     /// Gives the engine what no event announces, once a second: the links of the relays, and the copies in the ring.
     /// Call it just before a tick, which these events would otherwise ask for.
     private func pollInputs() async {
-        let needsRing: Bool = engine.needsRing(at: context.clock.timestamp)
+        let needsRing = engine.needsRing(at: context.clock.timestamp)
         guard needsRing || !relays.isEmpty || !commandDuties.isEmpty else { return }
         if nextPoll <= context.clock.now {
             nextPoll = context.clock.now.nextMultiple(of: Self.pollInterval)
@@ -293,7 +293,7 @@ actor RuleRunner {
         names.update(context.configuration)
         let version = (edition: context.live.edition, names: revision)
         // It is read first, so that it is never newer than the rules.
-        let digest: UInt64 = Adjustment.digest(of: context.live.adjustments)
+        let digest = Adjustment.digest(of: context.live.adjustments)
         let configuration = context.live.adjusted
         let brokers = context.sharedCatalogue.sharedBrokers
         var rules = configuration.ruleSet(sharing: brokers)
@@ -319,7 +319,7 @@ actor RuleRunner {
             DeviceID(validating: name).flatMap { directory[$0]?.pattern } ?? name
         }
         rules.canAsk = { series in
-            let id: String = element(series.device.rawValue)
+            let id = element(series.device.rawValue)
             return configuration.possibleReaders(of: id).contains(where: \.hasDriver)
                 || !configuration.questions(for: series, readAs: id, at: UnixTime(0)).isEmpty
         }
@@ -383,18 +383,18 @@ actor RuleRunner {
     }
 
     private func ask(for series: Series) {
-        let configuration: GatewayConfiguration = context.configuration
-        let now: Duration = context.clock.uptime
+        let configuration = context.configuration
+        let now = context.clock.uptime
         questions = questions.filter { now - $0.value < Self.sharedAnswerTime }
         // Questions of one second are equal.
         let time = UnixTime(context.clock.timestamp.wall.rawValue / 1000 * 1000)
-        let device: DeviceDirectory.Entry? = context.directory[series.device]
-        let id: String = device?.pattern ?? series.device.rawValue
+        let device = context.directory[series.device]
+        let id = device?.pattern ?? series.device.rawValue
         if configuration.possibleReaders(of: id).contains(where: { $0.hasDriver && $0.source.name == device?.driver }) {
             context.directory.questions(to: id).offer(true)
         }
         for (question, broker) in configuration.questions(for: series, readAs: id, at: time) {
-            let key: [UInt8] = question.topic.utf8 + question.payload
+            let key = question.topic.utf8 + question.payload
             guard questions[key] == nil, configuration.brokers.contains(where: { $0.name == broker && $0.publish })
             else { continue }
             questions[key] = now

@@ -102,7 +102,7 @@ final class RuleService: Sendable {
     func reconfigure() -> (stopped: [String], started: [Notifier]) {
         let configuration = context.configuration
         // The rules of any peer may read this gateway's series.
-        let watchesDevices: Bool = configuration.devices.contains {
+        let watchesDevices = configuration.devices.contains {
             !$0.protections.comparisons.isEmpty || $0.policy.expectedInterval != nil
         }
         inbox.isOpen.store(

@@ -25,8 +25,8 @@ struct StoredReadings: Sendable {
                 return try await read(requests)
             } catch {
                 if attempt < Self.attempts, (try? await history.clock.sleep(for: Self.retryPause)) != nil { continue }
-                guard !Task.isCancelled, let first: SiteSeries = requests.first?.source else { break }
-                let others: String = requests.count > 1 ? " and \(requests.count - 1) more" : ""
+                guard !Task.isCancelled, let first = requests.first?.source else { break }
+                let others = requests.count > 1 ? " and \(requests.count - 1) more" : ""
                 history.context.log.line(
                     .warning, source: "rules",
                     "the alarms of \(first)\(others) lack the readings from before the start: \(error)")
@@ -36,9 +36,9 @@ struct StoredReadings: Sendable {
     }
 
     private func read(_ empty: [HistoryRequest]) async throws -> [HistoryRequest] {
-        guard let first: HistoryRequest = empty.first else { return empty }
-        var requests: [HistoryRequest] = empty
-        let sources: [SiteSeries] = empty.map(\.source)
+        guard let first = empty.first else { return empty }
+        var requests = empty
+        let sources = empty.map(\.source)
         func add(_ reading: TimedReading, to place: Int) {
             requests[place].add(reading.stored.reading.value, quality: reading.stored.reading.quality, at: reading.time)
         }
@@ -72,7 +72,7 @@ struct StoredReadings: Sendable {
 
     /// A question to a peer has room for few patterns.
     private static func globs(for names: [Series]) -> [Glob] {
-        let choices: [Set<String>] = [Set(names.map(\.description)), Set(names.map { "*/" + $0.metric })]
+        let choices = [Set(names.map(\.description)), Set(names.map { "*/" + $0.metric })]
         return choices.first { $0.count <= StoredWindowReader.deviceLimit }?.sorted().map(Glob.init) ?? []
     }
 
@@ -80,24 +80,24 @@ struct StoredReadings: Sendable {
     private func forEachReading(
         of sources: [SiteSeries], _ range: QueryRequest, _ body: (TimedReading, _ place: Int) -> Void
     ) async throws {
-        let context: GatewayContext = history.context
+        let context = history.context
         var places: [Series: [Int]] = [:]
         for (place, series) in sources.map(\.series).enumerated() {
             for metric in Self.metrics(of: series) {
                 places[Series(device: series.device, metric: metric, unit: series.unit), default: []].append(place)
             }
         }
-        let names: [Series] = places.keys.map { Series(device: $0.device, metric: $0.metric) }
-        var query: QueryRequest = range
+        let names = places.keys.map { Series(device: $0.device, metric: $0.metric) }
+        var query = range
         query.globs = Self.globs(for: names)
         let pages = try QueryReadings(history: history, request: query, names: names, nodes: nil)
         var own = [Value?](repeating: nil, count: sources.count)
         var boards = [(node: NodeID, board: String?)?](repeating: nil, count: sources.count)
         while let page = try await pages.next() {
-            let owners: LogOwners = await context.clockAndOwners.owners
+            let owners = await context.clockAndOwners.owners
             for entry in page.readings where entry.reading.isTrusted {
-                let reading: Reading = entry.reading.stored.reading
-                let owner: LogOwners.Owner = owners[entry]
+                let reading = entry.reading.stored.reading
+                let owner = owners[entry]
                 for place in places[reading.series] ?? [] {
                     // Other boards may have a device of the same name.
                     if boards[place]?.node != owner.node {

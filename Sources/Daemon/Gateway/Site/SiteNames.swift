@@ -134,7 +134,7 @@ final class SiteNames: Sendable {
 
     /// The notifiers in the other boards' `covey.toml`, ascending.
     var notifiersOfPeers: (all: [String], defaults: [String]) {
-        let peers: [DeviceOwnership] = ownerships.filter { $0.key != gateway }.map(\.value)
+        let peers = ownerships.filter { $0.key != gateway }.map(\.value)
         return (Set(peers.flatMap(\.notifiers)).sorted(), Set(peers.flatMap(\.defaultNotifiers)).sorted())
     }
 

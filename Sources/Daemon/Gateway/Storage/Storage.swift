@@ -91,7 +91,7 @@ struct Storage: Sendable {
         _ configuration: GatewayConfiguration, now: MonotonicInstant, wasUsed: Bool, _ findings: inout [String]
     ) throws(GatewayError) -> (FileDisk, RingLog) {
         let path = configuration.gateway.dataDirectory + "/ring"
-        var storage: StorageConfiguration = configuration.storage
+        var storage = configuration.storage
         storage.ringSize = configuration.ringSizeOnDisk
         if let overlay = OverlaidFile(path), overlay.isInLowerLayer {
             let reason = "the overlay at \(overlay.mountPoint) would copy all of \(path) into memory"
@@ -276,9 +276,9 @@ enum GatewayError: Error, Hashable, Sendable, CustomStringConvertible {
 extension GatewayConfiguration {
     /// The size that the ring has, or gets at the next start.
     package var ringSizeOnDisk: ByteCount {
-        let folder: String = gateway.dataDirectory
+        let folder = gateway.dataDirectory
         // Before the first start, the folder does not exist.
-        let existing: String = File.exists(folder) ? folder : File.parent(of: folder)
+        let existing = File.exists(folder) ? folder : File.parent(of: folder)
         guard File.exists(existing) else { return storage.ringSize }
         return storage.ringSize(
             freeBytes: VolatileStorage.freeBytes(existing), ringBytes: Storage.size(of: folder + "/ring"))

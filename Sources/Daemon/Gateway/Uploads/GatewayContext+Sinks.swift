@@ -172,8 +172,8 @@ extension GatewayContext {
 
     /// The newest reading of each series and gateway that this ring has.
     func latestOfAll() async -> [(item: NativeBatch.Item, gateway: String, hasEnded: Bool)] {
-        let core: GatewayCore = await self.core.read { $0 }
-        let values: [NewestValue] = core.newestValues(
+        let core = await self.core.read { $0 }
+        let values = core.newestValues(
             among: core.latest.allEntries + core.copiedLatest.allEntries,
             owners: owners(of: core, node: NodeID(high: 0, low: 0)), isOfSite: { _, _ in false })
         return values.map {

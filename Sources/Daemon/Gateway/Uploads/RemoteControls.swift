@@ -69,7 +69,7 @@ extension GatewayContext {
     }
 
     private static func limits(of rule: some AdjustableRule, series: String?) -> [RemoteControl.Limit] {
-        guard let range: ClosedRange<Double> = rule.leeway.range, rule.hasAdjustableLimits else { return [] }
+        guard let range = rule.leeway.range, rule.hasAdjustableLimits else { return [] }
         return rule.numbers.sorted(by: <).map { key, value in
             RemoteControl.Limit(rule: rule.key, key: key, value: value, range: range, series: series)
         }

@@ -18,11 +18,11 @@ struct LatestValues: Sendable {
         let globs = context.catalogue.resolvingNames(in: globs)
         await context.peerValues.refresh()
         let (retained, core) = (await context.retainedReadings(globs), await context.core.read { $0 })
-        let values: [NewestValue] = try await serializer.run {
-            let entries: [LatestTable.Entry] = context.entries(of: core, matching: globs, values: history)
+        let values = try await serializer.run {
+            let entries = context.entries(of: core, matching: globs, values: history)
             return context.newestValues(of: core, among: entries, node: context.node)
         }
-        let verdicts: [ShownValues.Verdict] = await context.verdicts(on: values, in: core)
+        let verdicts = await context.verdicts(on: values, in: core)
         return try await serializer.run {
             document(values, verdicts, retained: retained, withHistory: history > 0, clock: core.ring.clock)
         }
@@ -33,8 +33,8 @@ struct LatestValues: Sendable {
         clock: ClockTable
     ) -> [UInt8] {
         let site = context.names.name
-        let retained: [Reading] = Self.later(of: retained, than: values.map(\.reading), clock: clock)
-        let replaced: Set<Series> = Set(retained.map(\.series))
+        let retained = Self.later(of: retained, than: values.map(\.reading), clock: clock)
+        let replaced = Set(retained.map(\.series))
         let own = LogOwners.Owner(node: context.node, name: context.name)
         var json = JSONWriter(reserving: values.count * (withHistory ? 320 : 180))
         json.array { json in
@@ -51,10 +51,10 @@ struct LatestValues: Sendable {
     /// only the readings that this gateway had when the value arrived.
     private static func later(of retained: [Reading], than readings: [Reading], clock: ClockTable) -> [Reading] {
         guard !retained.isEmpty else { return [] }
-        let bySeries: [Series: [Reading]] = Dictionary(grouping: readings, by: \.series)
+        let bySeries = Dictionary(grouping: readings, by: \.series)
         func time(_ reading: Reading) -> UnixTime { clock.time(of: reading.timestamp).time }
         return retained.filter { value in
-            guard let newest: Reading = bySeries[value.series]?.max(by: { time($0) < time($1) }) else { return true }
+            guard let newest = bySeries[value.series]?.max(by: { time($0) < time($1) }) else { return true }
             return newest.value != value.value && time(newest) < time(value)
         }
     }

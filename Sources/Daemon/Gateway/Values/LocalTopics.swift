@@ -35,11 +35,11 @@ struct LocalTopics: Sendable {
         let selected = latest.valuesToPublish(among: readings, at: timestamp)
         let isNamed = names.name != nil
         for link in links {
-            let root: String = link.topicRoot
-            let values: [PublishLink.LatestValue] = selected.map { reading, isEvent in
+            let root = link.topicRoot
+            let values = selected.map { reading, isEvent in
                 let device = reading.series.device
-                let isOfSite: Bool = isNamed && names.isOfSite(device)
-                let lifetime: Duration? =
+                let isOfSite = isNamed && names.isOfSite(device)
+                let lifetime =
                     isOfSite
                     ? RetainedSchedule.lifetime(of: reading, commitWindow: commitWindow(device), at: timestamp) : nil
                 return PublishLink.LatestValue(
@@ -83,9 +83,9 @@ struct LocalTopics: Sendable {
 
     /// Joins the levels with one allocation.
     private static func plainTopic(_ owner: String, _ device: String, _ metric: String) -> String {
-        let length: Int = "covey".utf8.count + owner.utf8.count + device.utf8.count + metric.utf8.count + 3
+        let length = "covey".utf8.count + owner.utf8.count + device.utf8.count + metric.utf8.count + 3
         return String(unsafeUninitializedCapacity: length) { buffer in
-            var end: Int = 0
+            var end = 0
             func append(_ level: String) {
                 if end > 0 {
                     buffer[end] = UInt8(ascii: "/")

@@ -34,13 +34,13 @@ struct RetainedTopics: Sendable {
         var repairs: [Publishers.Connection: RollbackRepair] = [:]
         let began = context.clock.uptime
         var retired: Set<DeviceID> = []
-        var name: String? = context.names.name
+        var name = context.names.name
         var tidied: Set<String> = []
         let changes = Changes(
             of: [context.publishers.changes, site.duties.changes, context.sharedCatalogue.changes],
             clock: context.clock)
         while await changes.next(every: pollInterval) {
-            let retiredNow: Set<DeviceID> = Set(context.sharedCatalogue.retirements.all.keys)
+            let retiredNow = Set(context.sharedCatalogue.retirements.all.keys)
             if exchange(&retired, with: retiredNow) != retiredNow { repairs = [:] }
             if exchange(&name, with: context.names.name) != name { (repairs, tidied) = ([:], []) }
             let absent = await context.core.read { $0.absentGateways }
@@ -94,10 +94,10 @@ struct RetainedTopics: Sendable {
     /// Deletes the topics of retired devices. Every gateway deletes those of the site, as their owner may be gone.
     private func clearValues(of retired: Set<DeviceID>, at link: PublishLink) async {
         guard !retired.isEmpty else { return }
-        let entries: [LatestTable.Entry] = await context.core.read { $0.latest.allEntries + $0.copiedLatest.allEntries }
+        let entries = await context.core.read { $0.latest.allEntries + $0.copiedLatest.allEntries }
         for entry in entries where retired.contains(entry.stored.reading.series.device) {
-            let series: Series = entry.stored.reading.series
-            let isOfSite: Bool = context.names.name != nil && context.names.isOfSite(series.device)
+            let series = entry.stored.reading.series
+            let isOfSite = context.names.name != nil && context.names.isOfSite(series.device)
             guard isOfSite || entry.owner == nil else { continue }
             link.offerLatest(topic: link.topicRoot + topics.topic(of: series, isOfSite: isOfSite), payload: [])
         }
@@ -191,7 +191,7 @@ struct RetainedTopics: Sendable {
             $0.isOfSite || $0.entry.owner == nil
         }
         guard broker.publish else { return true }
-        let all: [String] = values.map { topics.topic(of: $0.reading.series, isOfSite: $0.isOfSite) }
+        let all = values.map { topics.topic(of: $0.reading.series, isOfSite: $0.isOfSite) }
         return await broker.settings(clientSuffix: "clearing").deleteRetained(all, clock: context.clock) {
             !site.address.holds(broker: broker.name)
         }

@@ -25,14 +25,14 @@ final class SavedRetainedValues: RetainedMemory {
     }
 
     func setValue(_ reading: Reading?, of series: Series) {
-        let key: String = Self.key(of: series)
+        let key = Self.key(of: series)
         count.withLock { count in
-            let saved: Reading? = value(of: series)
+            let saved = value(of: series)
             guard let reading else {
                 if saved != nil { count -= 1 }
                 return store.apply([.delete(.identity, key: key)])
             }
-            let isRepeated: Bool = saved?.value == reading.value && saved?.deviceTime == reading.deviceTime
+            let isRepeated = saved?.value == reading.value && saved?.deviceTime == reading.deviceTime
             guard !isRepeated, saved != nil || count < Self.limit else { return }
             if saved == nil { count += 1 }
             let stored = StoredReading(log: LogID(0), offset: .zero, reading: reading)

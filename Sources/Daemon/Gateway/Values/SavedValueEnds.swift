@@ -15,8 +15,8 @@ struct SavedValueEnds: Sendable {
 
     /// An end that a device repeats causes no write.
     func update(from core: GatewayCore) {
-        let saved: [ValueEnd] = all
-        let lasting: [String: ValueEnd] = Dictionary(
+        let saved = all
+        let lasting = Dictionary(
             core.lastingEnds(including: saved).prefix(Self.limit).map { (Self.key(of: $0), $0) }
         ) { first, _ in first }
         store.apply(

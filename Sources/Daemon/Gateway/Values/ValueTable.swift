@@ -25,28 +25,28 @@ final class ValueTable: Sendable {
 extension GatewayContext {
     /// Returns a verdict for each of these newest values of the `core`.
     func verdicts(on values: [NewestValue], in core: GatewayCore) async -> [ShownValues.Verdict] {
-        let table: ShownValues = await valueTable.read(clock)
-        let times: ClockTable = core.ring.clock
-        let absent: Set<String> = core.absentGateways
+        let table = await valueTable.read(clock)
+        let times = core.ring.clock
+        let absent = core.absentGateways
         let readings: [Reading] = (core.latest.all + core.copiedLatest.all).map(\.reading) + values.map(\.reading)
         let limits = AgeLimits(of: readings.map { ($0.series, times.time(of: $0.timestamp).time) }, self)
-        let catalogue: Catalogue = catalogue
+        let catalogue = catalogue
         return values.map { value in
-            let reading: Reading = value.reading
-            let source: SiteSeries = source(
+            let reading = value.reading
+            let source = source(
                 of: reading.series, storedBy: value.entry.owner == nil ? name : value.owner.name)
-            var stored: ShownValues.Stored = limits.stored(
+            var stored = limits.stored(
                 source, reading.value, quality: reading.quality, time: times.time(of: reading.timestamp).time)
             if value.endedAt != nil { stored.end = value.isOffline ? .offline : .failed }
             stored.isOfAbsentGateway = !value.isOfSite && absent.contains(value.owner.name)
             stored.usualInterval = value.entry.interval
             return table.verdict(on: stored) {
                 guard case .number = reading.value, !reading.series.device.isReport else { return nil }
-                let board: String? = board(of: reading.series.device, storedBy: value.owner)
+                let board = board(of: reading.series.device, storedBy: value.owner)
                 let meaning = SeriesMeaning(
                     of: reading.series, declared: catalogue.traits(of: reading.series, on: board))
                 // A battery level may come once a day, and a held value only when it changes.
-                let isPeriodic: Bool = meaning.role != .diagnostic && meaning.longestHold ?? .zero <= .seconds(86_400)
+                let isPeriodic = meaning.role != .diagnostic && meaning.longestHold ?? .zero <= .seconds(86_400)
                 return isPeriodic ? meaning.reportInterval ?? .zero : nil
             }
         }
@@ -59,10 +59,10 @@ extension GatewayContext {
     ///   - gateway: The gateway that has those of the series which are not the site's.
     ///   - countsPeers: `false` if a device is silent here while another gateway reads it.
     func silentSeries(among newest: [NativeBatch.Item], of gateway: String, countsPeers: Bool) async -> Set<Series> {
-        let table: ShownValues = await valueTable.read(clock)
+        let table = await valueTable.read(clock)
         let limits = AgeLimits(of: newest.map { ($0.series, $0.time) }, self)
-        let silent: [NativeBatch.Item] = newest.filter { item in
-            let source: SiteSeries = source(of: item.series, storedBy: gateway)
+        let silent = newest.filter { item in
+            let source = source(of: item.series, storedBy: gateway)
             return table.isSilent(
                 limits.stored(source, item.value, quality: item.quality, time: item.time), countsPeers: countsPeers)
         }
@@ -73,16 +73,16 @@ extension GatewayContext {
     ///
     /// - Parameter isShown: Selects the values that a receiver gets. Several gateways may have one of a series.
     func endedSeries(where isShown: (NewestValue) -> Bool) async -> Set<Series> {
-        let core: GatewayCore = await self.core.read { $0 }
+        let core = await self.core.read { $0 }
         func time(_ value: NewestValue) -> UnixTime { core.ring.clock.time(of: value.reading.timestamp).time }
-        let newest: [NewestValue] = Dictionary(grouping: newestValues(of: core).filter(isShown), by: \.reading.series)
+        let newest = Dictionary(grouping: newestValues(of: core).filter(isShown), by: \.reading.series)
             .compactMap { $0.value.max { time($0) < time($1) } }
         return Set(zip(newest, await verdicts(on: newest, in: core)).filter(\.1.state.hasEnded).map(\.0.reading.series))
     }
 
     /// Returns the name that the table has for a stored series.
     private func source(of series: Series, storedBy gateway: String) -> SiteSeries {
-        let isCommon: Bool =
+        let isCommon =
             configuration.site != nil
             ? names.isCommon(series.device, storedBy: gateway) : gateway == name || isOfSharedBroker(series.device)
         return SiteSeries(series, board: isCommon ? nil : gateway)
@@ -98,13 +98,13 @@ private struct AgeLimits {
     private let hasDeviceNamedDerived: Bool
 
     init(of readings: [(series: Series, time: UnixTime)], _ context: GatewayContext) {
-        let configuration: GatewayConfiguration = context.configuration
+        let configuration = context.configuration
         derived = Dictionary(configuration.monitoring.derived.map { ($0.name, $0.interval * 3) }) { $1 }
         withoutRule = configuration.site == nil ? .zero : nil
         hasDeviceNamedDerived = context.directory[.derived] != nil
-        let isDeclared: Bool = configuration.devices.contains { $0.policy.expectedInterval != nil }
+        let isDeclared = configuration.devices.contains { $0.policy.expectedInterval != nil }
         for (series, time) in readings {
-            if let known: UnixTime = devices[series.device]?.time {
+            if let known = devices[series.device]?.time {
                 devices[series.device]?.time = max(known, time)
                 continue
             }

@@ -21,7 +21,7 @@ struct WithheldTopics: Sendable {
     let ownBrokers: Mailbox<Void> = Mailbox(capacity: 1, overflow: .dropNewest)
 
     func run() async {
-        var failures: Int = 0
+        var failures = 0
         var retry: MonotonicInstant?
         var edition: Int?
         let changes = Changes(of: [context.live.changes, context.publishers.changes], clock: context.clock)
@@ -39,9 +39,9 @@ struct WithheldTopics: Sendable {
     private func clearAll() async -> Bool {
         let links = context.publishers.all
         let brokers = context.configuration.brokers.filter { $0.isOnlyOutlet || links[$0.name]?.isWithholding == true }
-        let cleared: Set<String> = Set(store.scan(.identity, prefix: Self.prefix).map(\.key))
+        let cleared = Set(store.scan(.identity, prefix: Self.prefix).map(\.key))
         store.apply(cleared.subtracting(brokers.map(Self.key)).map { .delete(.identity, key: $0) })
-        var isDone: Bool = true
+        var isDone = true
         for broker in brokers where !cleared.contains(Self.key(of: broker)) {
             guard broker.isOnlyOutlet || links[broker.name]?.isOutside == true else { continue }
             if broker.isOnThisBoard {
@@ -61,12 +61,12 @@ struct WithheldTopics: Sendable {
 
     /// The broker is asked first, as even an empty message would tell it the names of the series.
     private func clear(_ broker: BrokerConfiguration) async -> Bool {
-        let configuration: GatewayConfiguration = context.configuration
+        let configuration = context.configuration
         let owners: Set<String> = [context.names.gateway, context.names.name ?? context.names.gateway]
-        let prefixes: [String] =
+        let prefixes =
             owners.map(LocalTopics.prefix) + configuration.buckets.map { "covey-state/\($0.name)/" }
-        let settings: BrokerSettings = broker.settings(clientSuffix: "clearing")
-        let wanted: [String] = BrokerTopics(configuration, at: broker.name).publishedFilters
+        let settings = broker.settings(clientSuffix: "clearing")
+        let wanted = BrokerTopics(configuration, at: broker.name).publishedFilters
         var topics: [String] = []
         for prefix in prefixes {
             guard let found = await settings.retainedMessagesIfReached(broker.topicRoot + prefix + "#") else {
@@ -90,7 +90,7 @@ extension BrokerSettings {
         guard !topics.isEmpty else { return true }
         let link = PublishLink(settings: self, presence: nil, seed: .random(in: .min ... .max), events: { _ in })
         async let _ = try? link.run(heartbeat: {})
-        let end: Duration = clock.uptime + Self.connectingTime
+        let end = clock.uptime + Self.connectingTime
         while link.connectionAge == nil, clock.uptime < end, !Task.isCancelled {
             try? await clock.sleep(for: .milliseconds(20))
         }

@@ -157,15 +157,15 @@ package struct Ledger: Sendable {
     /// The streams of devices whose records have all their counts, in no particular order.
     var restingStreams: [(device: DeviceID, recordedAt: LedgerPosition?)] {
         streams.compactMap { device, stream in
-            let isResting: Bool = stream.waiting == 0 && !changed.contains(device) && !grown.contains(device)
-            let isOfDevice: Bool = device != Self.unattributed && device != Self.unrouted
+            let isResting = stream.waiting == 0 && !changed.contains(device) && !grown.contains(device)
+            let isOfDevice = device != Self.unattributed && device != Self.unrouted
             return isResting && isOfDevice ? (device, stream.recordedAt) : nil
         }
     }
 
     /// Adds the counts of one of the ``restingStreams`` to ``unattributed``, and removes it.
     mutating func dissolve(_ device: DeviceID) {
-        guard let stream: Stream = streams.removeValue(forKey: device) else { return }
+        guard let stream = streams.removeValue(forKey: device) else { return }
         count(stream.counts, for: Self.unattributed)
     }
 

@@ -93,7 +93,7 @@ package struct SinkAccount: Sendable {
 
     /// Adds the counts of a stream to those of ``Ledger/unattributed``, and removes it.
     mutating func dissolve(_ device: DeviceID) {
-        guard let counts: UploadCounts = streams.removeValue(forKey: device) else { return }
+        guard let counts = streams.removeValue(forKey: device) else { return }
         streams[Ledger.unattributed, default: UploadCounts()].add(counts)
         grown.remove(device)
         checkpoint.changed.remove(device)

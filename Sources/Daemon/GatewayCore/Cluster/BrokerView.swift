@@ -118,6 +118,6 @@ extension GatewayCore {
     }
 
     mutating func sendBrokerView() {
-        if let view: BrokerView = brokerView { directives.append(.brokers(.view(view))) }
+        if let view = brokerView { directives.append(.brokers(.view(view))) }
     }
 }

@@ -35,12 +35,12 @@ package struct DeviceEviction: Sendable {
 
         /// Takes the newest reading of one of the device's series into account, with two of its last values.
         package mutating func observe(_ entry: LatestTable.Entry, at now: Timestamp) {
-            let time: UnixTime = entry.stored.reading.timestamp.wall
+            let time = entry.stored.reading.timestamp.wall
             lastHeard = max(lastHeard, entry.arrival.map(LastHeard.inThisRun) ?? .inEarlierRun(time))
             let silence: Duration = .milliseconds(now.wall.rawValue &- time.rawValue)
             if entry.history.count > 1, silence < .seconds(86_400) { hasRepeatedLately = true }
             // It may have missed two messages.
-            if let interval: Duration = entry.interval, silence < interval * 3 { isSendingRegularly = true }
+            if let interval = entry.interval, silence < interval * 3 { isSendingRegularly = true }
         }
     }
 
@@ -72,15 +72,15 @@ package struct DeviceEviction: Sendable {
         isProtected: (DeviceID) -> Bool
     ) -> Plan {
         var plan = Plan()
-        var devices: Int = candidates.count(where: \.isInTable)
-        var series: Int = candidates.reduce(0) { $0 + $1.seriesCount }
+        var devices = candidates.count(where: \.isInTable)
+        var series = candidates.reduce(0) { $0 + $1.seriesCount }
         guard devices >= deviceLimit || series > seriesLimit else { return plan }
-        let oldestFirst: [Candidate] = candidates.sorted { ($0.lastHeard, $0.device) < ($1.lastHeard, $1.device) }
-        let unused: [Candidate] = oldestFirst.enumerated().compactMap { place, candidate in
-            let isInUse: Bool = candidate.isSendingRegularly || place >= candidates.count / 2
+        let oldestFirst = candidates.sorted { ($0.lastHeard, $0.device) < ($1.lastHeard, $1.device) }
+        let unused = oldestFirst.enumerated().compactMap { place, candidate in
+            let isInUse = candidate.isSendingRegularly || place >= candidates.count / 2
             return candidate.isRetired || !isInUse ? candidate : nil
         }
-        let order: [Candidate] = unused.filter { !$0.hasRepeatedLately } + unused.filter(\.hasRepeatedLately)
+        let order = unused.filter { !$0.hasRepeatedLately } + unused.filter(\.hasRepeatedLately)
         var isFull: Bool { devices > deviceLimit || series > seriesLimit }
         // What is left of an evicted device returns from the ring at a start, and goes even if there is room.
         for candidate in order where (isFull || !candidate.isInTable) && !isProtected(candidate.device) {
@@ -89,7 +89,7 @@ package struct DeviceEviction: Sendable {
             series -= candidate.seriesCount
             if candidate.isInTable { devices -= 1 }
         }
-        let hasRoom: Bool = devices < deviceLimit && series < Limits.series
+        let hasRoom = devices < deviceLimit && series < Limits.series
         plan.canEvict =
             hasRoom || order.contains { $0.isInTable && !plan.evicted.contains($0.device) && !isProtected($0.device) }
         return plan

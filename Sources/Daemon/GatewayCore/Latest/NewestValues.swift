@@ -63,7 +63,7 @@ extension GatewayCore {
             var relevant =
                 isOfSite ? [ends] + endsOfPeers.values : [entry.owner.map { endsOfPeers[$0] ?? ValueEnds() } ?? ends]
             if entry.arrival == nil, isOfSite || entry.owner == nil { relevant.append(earlierEnds) }
-            let later: [ValueEnd] = relevant.flatMap { $0.ends(after: entry.stored.reading, clock: clock) }
+            let later = relevant.flatMap { $0.ends(after: entry.stored.reading, clock: clock) }
             return NewestValue(
                 entry: entry, owner: owners[entry], isOfSite: isOfSite,
                 endedAt: later.map { clock.time(of: $0.timestamp).time }.min(),

@@ -28,7 +28,7 @@ struct ValueEnds: Sendable {
     /// The ends that concern the reading, and are later.
     func ends(after reading: Reading, clock: ClockTable) -> [ValueEnd] {
         guard !stamps.isEmpty else { return [] }
-        let device: DeviceID = reading.series.device
+        let device = reading.series.device
         return [reading.series.metric, nil].compactMap { metric in
             stamps[Key(device: device, metric: metric)].map { ValueEnd(of: device, metric: metric, at: $0) }
         }.filter { reading.precedes($0.timestamp, clock) }
@@ -68,11 +68,11 @@ extension GatewayCore {
 
     /// Returns the ends that no reading has followed: first those of `saved`, and then the present ones.
     package func lastingEnds(including saved: [ValueEnd]) -> [ValueEnd] {
-        let all: [ValueEnd] = saved + ends.all
+        let all = saved + ends.all
         var readings: [DeviceID: [Reading]] = Dictionary(all.map { ($0.device, []) }) { first, _ in first }
         for stored in latest.all + copiedLatest.all { readings[stored.reading.series.device]?.append(stored.reading) }
         return all.filter { end in
-            let concerned: [Reading] = (readings[end.device] ?? []).filter { end.concerns($0.series.metric) }
+            let concerned = (readings[end.device] ?? []).filter { end.concerns($0.series.metric) }
             return !concerned.isEmpty && concerned.allSatisfy { $0.precedes(end.timestamp, ring.clock) }
         }
     }

@@ -248,13 +248,13 @@ package struct References {
         guard !booleans.isEmpty else { return [] }
         /// A wide pattern may include booleans beside the numbers that it is meant for.
         func boolean(where isMatched: (Series) -> Bool) -> Series? {
-            let matched: [Series] = series.filter(isMatched)
+            let matched = series.filter(isMatched)
             return matched.allSatisfy(booleans.contains) ? matched.first : nil
         }
-        let ofAlarms: [UncrossableLimit] = configuration.monitoring.alarms.compactMap { alarm in
+        let ofAlarms = configuration.monitoring.alarms.compactMap { alarm in
             boolean(where: alarm.matches).flatMap(alarm.uncrossableLimit(withBoolean:))
         }
-        let ofControls: [UncrossableLimit] = configuration.monitoring.controls.compactMap { control in
+        let ofControls = configuration.monitoring.controls.compactMap { control in
             boolean { $0.description == control.series }.flatMap(control.uncrossableLimit(withBoolean:))
         }
         return (ofAlarms + ofControls).conditions(.inputUnusable, others: { "\($0) more limits are never crossed" }) {

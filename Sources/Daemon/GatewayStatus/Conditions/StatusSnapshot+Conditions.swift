@@ -50,7 +50,7 @@ extension StatusSnapshot {
 
     /// The conditions of the process and its configuration. The status lists them after those of the rules.
     var conditionsOfProcess: [Condition] {
-        var conditions: [Condition] = Self.quarantined(tree) + configurationConditions
+        var conditions = Self.quarantined(tree) + configurationConditions
         conditions += configuration.current.monitoring.alarmsWithoutNotifier(
             ofPeers: monitoring.notifiersOfPeers.defaults)
         conditions += configuration.current.missingNameWarnings(notifiersOfPeers: monitoring.notifiersOfPeers.all)
@@ -100,9 +100,9 @@ extension StatusSnapshot {
 
     private var configurationConditions: [Condition] {
         if let refusal = configuration.refusal {
-            let lead: String = "the new configuration is not used: "
+            let lead = "the new configuration is not used: "
             var condition = Condition(.configurationRefused, "", lead + refusal.reason, remedy: refusal.remedy)
-            let more: String = refusal.errors.count > 1 ? " (and \(refusal.errors.count - 1) more errors)" : ""
+            let more = refusal.errors.count > 1 ? " (and \(refusal.errors.count - 1) more errors)" : ""
             condition.ownerText = refusal.errors.first.map { lead + $0 + more }
             return [condition]
         }

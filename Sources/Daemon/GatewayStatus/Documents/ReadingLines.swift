@@ -51,7 +51,7 @@ extension NewestValue {
             stored.writeMembers(to: &json, owner: LogOwners.Owner(node: owner.node, name: name), clock: clock)
             if isOfSite, let site { json.member("site", site) }
             json.member("state", verdict.state.rawValue)
-            if let time: UnixTime = verdict.confirmedAt { json.member("confirmed_t", time.rawValue) }
+            if let time = verdict.confirmedAt { json.member("confirmed_t", time.rawValue) }
             if let endedAt { json.member("ended_t", endedAt.rawValue) }
             guard withHistory else { return }
             if let interval = entry.interval { json.member("interval_ms", interval.nanoseconds / 1_000_000) }

@@ -23,8 +23,8 @@ extension StatusSnapshot {
         status.version = version
         status.health = verdict.health
         status.conditions = conditions.map { condition in
-            var shown: Condition = condition
-            if isForOwner, let text: String = condition.ownerText { shown.text = text }
+            var shown = condition
+            if isForOwner, let text = condition.ownerText { shown.text = text }
             return shown
         }
         status.reasons = status.conditions.filter { $0.severity > .warning }.map(\.text)

@@ -97,8 +97,8 @@ package struct DecoderSettings: Hashable, Sendable {
 
     /// Returns the metrics that the value at this dotted path has in a JSON message of this topic.
     package func metrics(at path: String, in topic: String) -> [String] {
-        let members: [String] = paths.isEmpty ? [path] : paths.filter { $0.path == path }.map { $0.metric ?? path }
-        guard let topicMetric, let name: String = topicMetric.name(in: topic) else { return members }
+        let members = paths.isEmpty ? [path] : paths.filter { $0.path == path }.map { $0.metric ?? path }
+        guard let topicMetric, let name = topicMetric.name(in: topic) else { return members }
         return members.map { topicMetric.metric($0, after: name) }
     }
 }

@@ -55,7 +55,7 @@ package struct MetricName {
 
     /// `true` for `extraction`, but not for `doorAction`.
     private static func isLookalike(_ path: [UInt8]) -> Bool {
-        let word: String = lowercasedWords(of: String(decoding: path, as: UTF8.self)).last ?? ""
+        let word = lowercasedWords(of: String(decoding: path, as: UTF8.self)).last ?? ""
         return lookalikes.contains(where: word.hasSuffix)
     }
 

@@ -24,7 +24,7 @@ struct PulseRecord: Sendable {
     /// Adopts the pulses of the series' newest reading, if that is later than this record.
     mutating func advance(to stored: StoredReading) {
         if let newest, stored.log == newest.log, stored.offset <= newest.offset { return }
-        guard !stored.reading.timestamp.isEarlier(than: madeAt), let total: Double = stored.reading.value.asNumber
+        guard !stored.reading.timestamp.isEarlier(than: madeAt), let total = stored.reading.value.asNumber
         else {
             return
         }
@@ -40,7 +40,7 @@ struct PulseRecord: Sendable {
 extension PulseRecord.Dial {
     /// Measures what the meter's rule does, so that a conversion to another unit is included.
     init(of meter: PulseMeter) {
-        var rule: ValueRule = meter.rules.rule(for: PulseMeter.metric) ?? ValueRule(PulseMeter.metric)
+        var rule = meter.rules.rule(for: PulseMeter.metric) ?? ValueRule(PulseMeter.metric)
         rule.minimum = nil
         rule.maximum = nil
         func total(of pulses: Double) -> Measurement {
@@ -48,8 +48,8 @@ extension PulseRecord.Dial {
             _ = try? rule.convert(&measurement)
             return measurement
         }
-        let many: Double = 1e12
-        let zero: Measurement = total(of: 0)
+        let many = 1e12
+        let zero = total(of: 0)
         series = Series(device: meter.device, metric: zero.metric, unit: zero.unit)
         offset = zero.value.asNumber ?? 0
         scale = ((total(of: many).value.asNumber ?? many) - offset) / many
@@ -77,10 +77,10 @@ extension PulseRecord {
 
     init?(_ json: JSONValue) {
         guard let device = DeviceID(validating: json.text("device")),
-            let scale: Double = json["scale"]?.double, let offset: Double = json["offset"]?.double,
+            let scale = json["scale"]?.double, let offset = json["offset"]?.double,
             let high = UInt64(json.text("boot").prefix(16), radix: 16),
             let low = UInt64(json.text("boot").dropFirst(16), radix: 16),
-            let uptime: Int64 = json["uptime"]?.integer, let wallOffset: Int64 = json["wall_offset"]?.integer
+            let uptime = json["uptime"]?.integer, let wallOffset = json["wall_offset"]?.integer
         else { return nil }
         let series = Series(device: device, metric: json.text("metric"), unit: json["unit"]?.string)
         dial = Dial(series: series, scale: scale, offset: offset)

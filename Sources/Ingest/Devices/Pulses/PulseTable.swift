@@ -34,8 +34,8 @@ package struct PulseTable: Sendable {
     package init(saved: [UInt8] = [], stored: [StoredReading] = []) {
         records = JSONValue(saved)?.elements.compactMap { PulseRecord($0) } ?? []
         for place in records.indices {
-            let series: Series = records[place].dial.series
-            if let newest: StoredReading = stored.last(where: { $0.reading.series == series }) {
+            let series = records[place].dial.series
+            if let newest = stored.last(where: { $0.reading.series == series }) {
                 records[place].advance(to: newest)
             }
         }
@@ -55,7 +55,7 @@ package struct PulseTable: Sendable {
     package func pulses(of device: DeviceID) -> UInt64? { place(of: device).flatMap { records[$0].pulses } }
 
     package mutating func note(_ sample: Sample, of device: DeviceID) {
-        guard let place: Int = place(of: device) else { return }
+        guard let place = place(of: device) else { return }
         records[place].pulses = sample.value.asNumber.flatMap(PulseRecord.pulses)
     }
 
@@ -69,21 +69,21 @@ package struct PulseTable: Sendable {
     /// - Parameter stored: The newest durable reading of each series, the oldest first.
     /// - Returns: The meters that must store no reading until the table is saved.
     package mutating func configure(_ meters: [PulseMeter], stored: [StoredReading], at now: Timestamp) -> [DeviceID] {
-        var removed: [PulseRecord] = records.filter { !meters.map(\.device).contains($0.dial.series.device) }
+        var removed = records.filter { !meters.map(\.device).contains($0.dial.series.device) }
         var configured: [PulseRecord] = []
         var edited: [DeviceID] = []
         for meter in meters {
             let dial = PulseRecord.Dial(of: meter)
-            var earlier: PulseRecord? = place(of: meter.device).map { records[$0] }
+            var earlier = place(of: meter.device).map { records[$0] }
             if earlier == nil,
-                let renamed: Int = removed.firstIndex(where: {
+                let renamed = removed.firstIndex(where: {
                     $0.line == meter.line && $0.dial.series.unit == dial.series.unit
                 })
             {
                 earlier = removed.remove(at: renamed)
             }
             if let earlier, earlier.dial != dial { edited.append(meter.device) }
-            let newest: StoredReading? = stored.last { $0.reading.series == dial.series }
+            let newest = stored.last { $0.reading.series == dial.series }
             configured.append(
                 PulseRecord(
                     dial: dial, line: meter.line, pulses: earlier?.pulses ?? Self.pulses(of: meter, among: stored),
@@ -97,7 +97,7 @@ package struct PulseTable: Sendable {
     private func place(of device: DeviceID) -> Int? { records.firstIndex { $0.dial.series.device == device } }
 
     private static func pulses(of meter: PulseMeter, among stored: [StoredReading]) -> UInt64? {
-        let own: [Reading] = stored.map(\.reading).filter { $0.series.device == meter.device }
+        let own = stored.map(\.reading).filter { $0.series.device == meter.device }
         return meter.rules.lastSample(of: PulseMeter.metric, among: own)?.value.asNumber.flatMap(PulseRecord.pulses)
     }
 }

@@ -37,7 +37,7 @@ package struct BridgeReplay: Sendable {
                 guard found.metric != "action", let last = known.max(by: { $0.timestamp.wall < $1.timestamp.wall }),
                     found.deviceTime == nil || found.deviceTime == last.deviceTime
                 else { return false }
-                let rule: ValueRule? = rules.isEmpty ? nil : rules[index]
+                let rule = rules.isEmpty ? nil : rules[index]
                 return found.value == last.value || rule?.isWithinDeadband(found.value, of: last.value) == true
             }
     }

@@ -40,29 +40,29 @@ struct DeclaredTraits: Sendable {
         var declared = tables.reversed().lazy.compactMap { $0[decodedName] }.first ?? SeriesTraits()
         // Flags are held anyway.
         if case .number = reading.value, changes.includes(metric, reading.value) { declared.isSentOnChange = true }
-        let own: SeriesTraits = rules.traits(ofStored: metric).over(declared)
-        guard let announced: SeriesTraits = descriptions[decodedName] else { return own }
+        let own = rules.traits(ofStored: metric).over(declared)
+        guard let announced = descriptions[decodedName] else { return own }
         return own.over(fitted(announced, to: reading, under: own))
     }
 
     /// Returns the parts of an announcement that hold for the series as it is stored.
     private func fitted(_ announced: SeriesTraits, to reading: Reading, under own: SeriesTraits) -> SeriesTraits {
-        var traits: SeriesTraits = announced
-        let series: Series = reading.series
+        var traits = announced
+        let series = reading.series
         guard case .number = reading.value else {
             traits.kind = nil
             traits.impliedUnit = nil
             return traits
         }
-        let rule: ValueRule? = rules.rule(forStored: series.metric)
-        let isConverted: Bool = rule.map { $0.scale != 1 || $0.loop != nil } ?? false
-        let hasOtherUnit: Bool = series.unit != nil && UnitConversion(from: series.unit, to: traits.impliedUnit) == nil
+        let rule = rules.rule(forStored: series.metric)
+        let isConverted = rule.map { $0.scale != 1 || $0.loop != nil } ?? false
+        let hasOtherUnit = series.unit != nil && UnitConversion(from: series.unit, to: traits.impliedUnit) == nil
         if isConverted || hasOtherUnit {
             traits.impliedUnit = nil
             traits.quantity = nil
         }
         if traits.kind == .sample, own.isSentOnChange == true { traits.kind = .held }
-        let names: [String] = [series.metric, traits.name].compactMap(\.self)
+        let names = [series.metric, traits.name].compactMap(\.self)
         if names.contains(where: { Self.resets(named: $0, announced: traits) }) { traits.kind = .resettingCounter }
         return traits
     }

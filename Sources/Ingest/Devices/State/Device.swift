@@ -44,7 +44,7 @@ package actor Device {
         _ messages: [RoutedMessage], now: MonotonicInstant,
         stored: @Sendable (DeviceID) async -> StoredDevice = { _ in StoredDevice() }
     ) async -> DeviceOutcome {
-        let newest: [Reading]? = state.needsStoredReadings(for: messages) ? await recall(for: messages, stored) : nil
+        let newest = state.needsStoredReadings(for: messages) ? await recall(for: messages, stored) : nil
         return reported(
             state.process(
                 messages, now: now, crashGuard: crashGuard, stored: newest, memory: retainedMemory,

@@ -153,7 +153,7 @@ package struct DeviceState: Sendable {
             var decoded =
                 isSetAside ? Decoded(rejections: [.setAside(input.message)]) : input.decoder.decode(input.message)
             if input.isImplied, !decoded.isAnswer {
-                let isOfSleeper: Bool = decoded.isOfSleeper
+                let isOfSleeper = decoded.isOfSleeper
                 decoded = Decoded()
                 decoded.isOfSleeper = isOfSleeper
             }
@@ -171,14 +171,14 @@ package struct DeviceState: Sendable {
             let before = exchange(&outcome.counts, with: DeviceCounts())
             outcome.rejections = []
             let earlierReports = outcome.sourceReports.count
-            if let objects: Glob = decoded.listedObjects { addAbsent(objects, to: &decoded) }
+            if let objects = decoded.listedObjects { addAbsent(objects, to: &decoded) }
             let elsewhere = input.isStoredElsewhere.map {
                 removeValues(where: $0, from: &decoded, of: input, &outcome, now)
             }
             declared.describe(decoded)
             let rules = input.rules.apply(to: &decoded)
             declared.add(decoded.traits, rules: input.rules)
-            if let time: Microseconds = input.takenOverAt { leaveToPeer(topic: input.message.topic, at: time) }
+            if let time = input.takenOverAt { leaveToPeer(topic: input.message.topic, at: time) }
             if input.message.isRetained {
                 remember(decoded, rules, input, newest: newest, memory: memory, &outcome)
             } else if input.mayBeReplay, BridgeReplay.isRepetition(decoded, rules, of: stored ?? [], series) {
@@ -227,7 +227,7 @@ package struct DeviceState: Sendable {
     /// Ends the values of the objects that a message with the whole state lacks.
     private func addAbsent(_ objects: Glob, to decoded: inout Decoded) {
         func object(of metric: String) -> String { String(metric.prefix { $0 != "." }) }
-        let present: Set<String> = Set((decoded.measurements.map(\.metric) + decoded.absent).map(object))
+        let present = Set((decoded.measurements.map(\.metric) + decoded.absent).map(object))
         for metric in series.slots.map({ source.declarations.decodedName(of: $0.series.metric) })
         where objects.matches(object(of: metric)) && !present.contains(object(of: metric)) {
             decoded.addAbsent(metric)
@@ -282,7 +282,7 @@ package struct DeviceState: Sendable {
     ///
     /// - Parameter stored: The newest readings of this device on the disk, which may be of an earlier process.
     package func lastSample(of metric: String, stored: [Reading]) -> Sample? {
-        let own: Reading? = series.latest(metric: policy.rules.storedName(of: metric))
+        let own = series.latest(metric: policy.rules.storedName(of: metric))
         return policy.rules.lastSample(of: metric, among: stored + [own].compactMap(\.self))
     }
 
@@ -302,7 +302,7 @@ package struct DeviceState: Sendable {
     private mutating func drop(_ reading: Reading, in slot: Int, for reason: DropReason, _ outcome: inout DeviceOutcome)
     {
         outcome.counts.dropped.add(1, reason)
-        let confirms: Bool = reason == .deadband || reason == .repeated
+        let confirms = reason == .deadband || reason == .repeated
         if !confirms, reading.value != series[slot].latest?.value {
             source.missChange(of: reading.series.metric, at: reading.arrival, &outcome.sourceReports)
         }
@@ -384,8 +384,8 @@ package struct DeviceState: Sendable {
                 continue
             }
             if !rules.isEmpty || decoded.isAnswer, !series[slot].isOutdated,
-                let last: Reading = sibling ?? series[slot].latest,
-                let reason: DropReason = decoded.isAnswer && reading.value == last.value
+                let last = sibling ?? series[slot].latest,
+                let reason = decoded.isAnswer && reading.value == last.value
                     ? .repeated : rules.isEmpty ? nil : rules[index]?.reasonToDrop(reading, after: last),
                 !peerMessages.mayHaveReplaced(last, on: input.message.topic)
             {
@@ -423,7 +423,7 @@ package struct DeviceState: Sendable {
         _ decoded: Decoded, _ rules: [ValueRule?], _ input: RoutedMessage, newest: [Series: Reading],
         memory: (any RetainedMemory)?, _ outcome: inout DeviceOutcome
     ) {
-        let timestamp: Timestamp = input.timestamp
+        let timestamp = input.timestamp
         if let first = decoded.measurements.first, first.metric == Zigbee2MQTTTopic.bridgeState.metric,
             case .flag(let isOnline) = first.value
         {
@@ -440,7 +440,7 @@ package struct DeviceState: Sendable {
                 if let before { retained[before] = nil }
             case .rejected, .credential: continue
             }
-            let name: Series = series[slot].series
+            let name = series[slot].series
             let arrived = Reading(
                 series: name, timestamp: input.retainedSince ?? timestamp, value: measurement.value, quality: .stale,
                 deviceTime: measurement.deviceTime)
@@ -462,9 +462,9 @@ package struct DeviceState: Sendable {
     private mutating func adopt(
         _ value: RetainedValue, in slot: Int, memory: (any RetainedMemory)?, _ outcome: inout DeviceOutcome
     ) {
-        let reading: Reading = value.reading
+        let reading = value.reading
         // Each board of a site has a broker, and an older message of one must not displace that of another.
-        if let shown: Reading = retained[slot], reading.timestamp.uptime < shown.timestamp.uptime { return }
+        if let shown = retained[slot], reading.timestamp.uptime < shown.timestamp.uptime { return }
         switch value.outcome {
         case .outdated: return
         case .stored: retained[slot] = nil
@@ -685,7 +685,7 @@ package struct DeviceState: Sendable {
     package var unreadable: Rejection? { unreadInRow >= Self.unreadNoticed ? lastRejection?.rejection : nil }
 
     package var health: DeviceHealth {
-        let isAsleep: Bool = policy.sleeps && source.hasFailedLastRead
+        let isAsleep = policy.sleeps && source.hasFailedLastRead
         return DeviceHealth(
             lastRejection: isAsleep ? nil : lastRejection?.rejection, isUnreadable: unreadable != nil && !isAsleep,
             hasDecoded: hasDecoded || lastReadingAt != nil, emptyMessages: emptyMessages,
@@ -700,8 +700,8 @@ package struct DeviceState: Sendable {
     /// What is declared about each metric that has had a reading since the start.
     package var traits: [String: SeriesTraits] {
         let readings = series.slots.compactMap(\.latest)
-        let common: SeriesTraits = policy.traits.over(source.traits(series))
-        let all: [(String, SeriesTraits)] = readings.map { reading in
+        let common = policy.traits.over(source.traits(series))
+        let all = readings.map { reading in
             (reading.series.metric, common.over(declared.traits(of: reading, changes: source.declarations)))
         }
         return Dictionary(all) { $1 }

@@ -128,7 +128,7 @@ struct Plausibility {
         // The rule rejects the rest.
         guard declaredLimit == nil, found.quality != .bad else { return nil }
         // A DS18B20 measures a little beyond its 125 °C, and gives 127.9 if its power fails.
-        let range: ClosedRange<Double> = sensor == .ds18b20 ? -55...127.5 : -270...1800
+        let range = sensor == .ds18b20 ? -55...127.5 : -270...1800
         if sensor != nil, found.unit != nil, !range.contains(celsiusAtSensor(uncalibrated)) {
             return failure("is beyond the sensor's range: check its power and wiring")
         }

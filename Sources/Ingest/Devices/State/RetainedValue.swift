@@ -30,9 +30,9 @@ struct RetainedValue {
     ///   - hasStamp: `true` if the reading has the time at which the broker got it, and not that of its arrival here.
     ///   - earlier: The value that ``RetainedMemory`` has.
     init(_ arrived: Reading, hasStamp: Bool, earlier: Reading?, newest: Reading?, rule: ValueRule?) {
-        var isDated: Bool = hasStamp
+        var isDated = hasStamp
         if let earlier, !hasStamp, earlier.value == arrived.value, earlier.deviceTime == arrived.deviceTime {
-            let age: Int64 = max(0, arrived.timestamp.wall.rawValue - earlier.timestamp.wall.rawValue)
+            let age = max(0, arrived.timestamp.wall.rawValue - earlier.timestamp.wall.rawValue)
             reading = Reading(
                 series: arrived.series, timestamp: arrived.timestamp.earlier(by: Microseconds(age * 1000)),
                 value: arrived.value, quality: arrived.quality, deviceTime: arrived.deviceTime)
@@ -40,7 +40,7 @@ struct RetainedValue {
         } else {
             reading = arrived
         }
-        guard let last: Reading = newest ?? earlier, Self.differ(reading.value, last.value, by: rule) else {
+        guard let last = newest ?? earlier, Self.differ(reading.value, last.value, by: rule) else {
             outcome = newest == nil ? .onlyValue : .stored
             return
         }
@@ -59,7 +59,7 @@ struct RetainedValue {
 
     private static func isOlder(_ retained: Reading, isDated: Bool, than last: Reading) -> Bool {
         if isDated, retained.timestamp.wall <= last.timestamp.wall { return true }
-        guard let ownTime: UnixTime = retained.deviceTime else { return false }
+        guard let ownTime = retained.deviceTime else { return false }
         // A device's clock may be in another zone, so it is compared with itself where that is possible.
         return ownTime < last.deviceTime ?? last.timestamp.wall
     }

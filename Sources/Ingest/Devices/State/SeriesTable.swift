@@ -95,7 +95,7 @@ struct SeriesTable: Sendable {
     /// Marks the series whose newest reading in the site has another value than the last one here.
     mutating func markOutdated(by newest: [Series: Reading]) {
         for slot in slots.indices {
-            guard let own: Reading = slots[slot].latest, let other: Reading = newest[own.series] else { continue }
+            guard let own = slots[slot].latest, let other = newest[own.series] else { continue }
             if other.value != own.value { slots[slot].isOutdated = true }
         }
     }

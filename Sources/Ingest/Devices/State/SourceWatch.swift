@@ -125,7 +125,7 @@ struct SourceWatch: Sendable {
         var traits = SeriesTraits()
         // Entities that zigbee2mqtt announces have no decoder of its own.
         if isBehindBridge || series.contains(metric: "linkquality") { traits.isBehindBridge = true }
-        if let seconds: Double = series.latest(metric: "sys.wakeup_period")?.value.asNumber, seconds >= 1 {
+        if let seconds = series.latest(metric: "sys.wakeup_period")?.value.asNumber, seconds >= 1 {
             // A Shelly says for how long it sleeps.
             traits.reportInterval = .seconds(Int(min(seconds, 86_400)))
         } else if traits.isBehindBridge == true || hasAnnouncedSleep
@@ -150,7 +150,7 @@ struct SourceWatch: Sendable {
     ) {
         declarations.add(decoded.sentOnChange, rules: input.rules)
         if decoded.isOfSleeper { hasAnnouncedSleep = true }
-        if case .unknown = presence, let birth: Microseconds = input.bornAt { presence = .firstOnline(since: birth) }
+        if case .unknown = presence, let birth = input.bornAt { presence = .firstOnline(since: birth) }
         if decoded.isBehindBridge { isBehindBridge = true }
         let timestamp = input.timestamp
         if decoded.isWithdrawal { return reports.append(.withdrawn(device, timestamp)) }
@@ -249,7 +249,7 @@ struct SourceWatch: Sendable {
         case .unknown: presence = .firstOnline(since: time)
         case .offline(let since?) where time.rawValue - since.rawValue < Self.shortestSleep: presence = .online
         case .offline(let since):
-            let wake: Int64 = since.map { min(time.rawValue - $0.rawValue, Self.longestWake) } ?? Self.briefWake
+            let wake = since.map { min(time.rawValue - $0.rawValue, Self.longestWake) } ?? Self.briefWake
             presence = .awake(until: Microseconds(time.rawValue + wake))
         case .firstOnline, .awake, .online: presence = .online
         }

@@ -140,7 +140,7 @@ extension [ValueRule] {
 
     /// `true` if a `deadband` or a `min_interval` applies to the metric that is stored under this name.
     package func dropsReadings(ofStored metric: String) -> Bool {
-        guard let rule: ValueRule = rule(forStored: metric) else { return false }
+        guard let rule = rule(forStored: metric) else { return false }
         return rule.deadband != nil || rule.minimumInterval != nil
     }
 
@@ -151,12 +151,12 @@ extension [ValueRule] {
     ///
     /// - Parameter readings: The readings of one device, the oldest first.
     func lastSample(of metric: String, among readings: [Reading]) -> Sample? {
-        let names: [String] = [storedName(of: metric), metric]
-        guard let last: Reading = names.compactMap({ name in readings.last { $0.series.metric == name } }).first else {
+        let names = [storedName(of: metric), metric]
+        guard let last = names.compactMap({ name in readings.last { $0.series.metric == name } }).first else {
             return nil
         }
-        var value: Value = last.value
-        if case .number(let number) = value, let rule: ValueRule = rule(for: metric) {
+        var value = last.value
+        if case .number(let number) = value, let rule = rule(for: metric) {
             value = .number(rule.reverted(number, unit: last.series.unit))
         }
         return Sample(metric: metric, value: value, quality: last.quality, timestamp: last.timestamp)

@@ -23,7 +23,7 @@ struct ValueScreen: Sendable {
     private func needsPlaces(for messages: [RoutedMessage]) -> Bool {
         guard !hasRecalledPlaces else { return false }
         return messages.indices.contains { index in
-            let payload: [UInt8] = messages[index].message.payload
+            let payload = messages[index].message.payload
             return Batch.isPossible(in: payload)
                 || payload.indices.contains {
                     payload[$0] == UInt8(ascii: "E") && payload[$0...].starts(with: EndpointNames.key.utf8)
@@ -93,15 +93,15 @@ struct ValueScreen: Sendable {
     ) {
         for (index, found) in decoded.measurements.enumerated() where found.unit == nil {
             guard case .number = found.value else { continue }
-            let name: String = rules.storedName(of: found.metric)
+            let name = rules.storedName(of: found.metric)
             if rules.rule(for: found.metric)?.unit == nil,
-                let announced: SeriesTraits = decoded.descriptions[found.metric],
+                let announced = decoded.descriptions[found.metric],
                 isCounterOnlyByUnit(name, of: series.device, announced)
             {
                 decoded.descriptions[found.metric]?.kind = .sample
             }
-            let isStoredWithoutUnit: Bool =
-                if let last: Reading = series.latest(metric: name), case .number = last.value {
+            let isStoredWithoutUnit =
+                if let last = series.latest(metric: name), case .number = last.value {
                     last.series.unit == nil
                 } else {
                     stored.number(of: name).map { $0.unit == nil } ?? false
@@ -116,13 +116,13 @@ struct ValueScreen: Sendable {
     /// litres, `rainwater_volume` would be taken for a meter, and its refills for consumption.
     private mutating func isCounterOnlyByUnit(_ metric: String, of device: DeviceID, _ announced: SeriesTraits) -> Bool
     {
-        guard announced.kind == nil, let unit: String = announced.impliedUnit else { return false }
-        if let quantity: String = announced.quantity, Self.meteredQuantities.contains(quantity) { return false }
+        guard announced.kind == nil, let unit = announced.impliedUnit else { return false }
+        if let quantity = announced.quantity, Self.meteredQuantities.contains(quantity) { return false }
         if let known = countersByUnit[metric], known.unit == unit { return known.isCounter }
         func isCounter(in unit: String?) -> Bool {
             SeriesMeaning(of: Series(device: device, metric: metric, unit: unit)).kind.isCounter
         }
-        let result: Bool = isCounter(in: unit) && !isCounter(in: nil)
+        let result = isCounter(in: unit) && !isCounter(in: nil)
         if countersByUnit.count >= SeriesTable.limit { countersByUnit = [:] }
         countersByUnit[metric] = (unit, result)
         return result

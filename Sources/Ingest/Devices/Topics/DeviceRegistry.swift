@@ -37,7 +37,7 @@ package final class DeviceRegistry: Sendable {
     package func admit(_ id: DeviceID) -> Bool {
         state.withLock { state in
             if state.known.contains(id) { return true }
-            var places: Int = state.canEvict ? limit + sparePlaces : limit
+            var places = state.canEvict ? limit + sparePlaces : limit
             if state.former.young.contains(id) || state.former.old.contains(id) { places = limit + 2 * sparePlaces }
             guard state.known.count < places, !reserved.contains(id) else { return false }
             state.known.insert(id)

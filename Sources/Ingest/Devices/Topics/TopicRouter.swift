@@ -134,7 +134,7 @@ package struct TopicRouter: Sendable {
     }
 
     private func addImplied(_ route: Int, name: Substring?, _ routing: inout Routing) {
-        guard let device: DeviceID = routes[route].device(name: name),
+        guard let device = routes[route].device(name: name),
             !routing.targets.contains(where: { $0.device == device })
         else { return }
         guard roster.contains(device) else { return routing.strangers.append(device) }

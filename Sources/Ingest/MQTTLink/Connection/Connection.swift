@@ -126,7 +126,7 @@ final class Connection {
 
     /// Sends PINGREQ past the library, whose own one waits behind the queued acknowledgements.
     func pingWithoutWriting() throws(LinkEnd) {
-        let packet: [UInt8] = [UInt8(CMD_PINGREQ), 0]
+        let packet = [UInt8(CMD_PINGREQ), 0]
         let sent =
             if let session = mosquitto_ssl_get(client) {
                 Int(SSL_write(OpaquePointer(session), packet, Int32(packet.count)))

@@ -51,7 +51,7 @@ extension IngestSession {
                 try drain(connection)
                 if policy.count > 0 { policy.backdate(to: pausedAt) }
             }
-            if let end: MonotonicInstant = pause.takeEnd(), mayPause, let latest = policy.latestRead, now < latest {
+            if let end = pause.takeEnd(), mayPause, let latest = policy.latestRead, now < latest {
                 _ = thread.wait(socket: -1, read: false, write: false, until: min(end, latest))
                 try drain(connection)
                 try tick(connection)
@@ -291,7 +291,7 @@ extension IngestSession {
 
     /// Delivers the batch and begins a new one. Returns when the messages are durable.
     func store(reason: CloseReason) throws(LinkEnd) {
-        let expected: Int = batch.messages.count + batch.messages.count / 8
+        let expected = batch.messages.count + batch.messages.count / 8
         var closed = exchange(&batch, with: OpenBatch(expected: expected))
         let count = closed.messages.count
         link.update { $0.waiting = count }

@@ -7,7 +7,7 @@ extension IngestSession {
     /// Returns the messages of a closed batch with their genuine stamps.
     func verified(_ batch: inout OpenBatch) -> [InboundMessage] {
         // A broker retains stamped messages also after it has lost its plugin.
-        let hasLiveStamp: Bool = batch.messages.contains { $0.claimedStamp != nil && !$0.message.isRetained }
+        let hasLiveStamp = batch.messages.contains { $0.claimedStamp != nil && !$0.message.isRetained }
         let isTelling = !hasLiveStamp && !hasSeenStamp && batch.messages.contains { !$0.message.isRetained }
         if isTelling, link.status.stamps != .oldProtocol { report(.absent) }
         guard batch.hasStamps else { return batch.messages }

@@ -127,7 +127,7 @@ final class IngestSession: ConnectionOwner {
     func received(_ message: mosquitto_message, properties: MessageProperties) {
         let length = Int(message.payloadlen)
         let isOversize = length > Limits.payloadBytes
-        let payload: [UInt8] =
+        let payload =
             length == 0 || isOversize ? [] : Array(UnsafeRawBufferPointer(start: message.payload, count: length))
         let topic = topics.string(message.topic)
         let messageID = message.qos > 0 ? UInt16(truncatingIfNeeded: message.mid) : 0

@@ -17,7 +17,7 @@ struct ReadPause: Sendable {
     /// - Parameter room: How many more fit into the batch; 0 if the socket has more.
     mutating func record(_ messages: Int, room: Int, now: MonotonicInstant) {
         length = .zero
-        if let gap: Duration = readAt.map({ $0.duration(to: now) / messages }), gap < Self.longest / 2 {
+        if let gap = readAt.map({ $0.duration(to: now) / messages }), gap < Self.longest / 2 {
             length = min(Self.longest, gap * room / 2)
         }
         readAt = now

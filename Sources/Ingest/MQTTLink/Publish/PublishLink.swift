@@ -174,7 +174,7 @@ package final class PublishLink: Sendable {
 
     /// Queues several retained values, and wakes the link only once for them.
     package func offerLatest(_ values: [LatestValue]) {
-        let now: MonotonicInstant = monotonicNow()
+        let now = monotonicNow()
         let hasRoom = shared.withLock { shared in
             for value in values {
                 let expiry = value.lifetime.map { now.advanced(by: $0) }

@@ -130,7 +130,7 @@ final class PublishSession: ConnectionOwner {
                 throw .stopped
             }
             if isPresenceDue { publishPresence(connection) }
-            let queued: Int = pump(connection)
+            let queued = pump(connection)
             if connection.wantsWrite { try connection.write(joiningPackets: queued > 1) }
             if queued >= Self.burstSize {
                 _ = thread.wait(
@@ -180,8 +180,8 @@ final class PublishSession: ConnectionOwner {
                 link.shared.withLock { $0.status.refused += 1 }
             }
         }
-        var count: Int = 0
-        let now: MonotonicInstant = monotonicNow()
+        var count = 0
+        let now = monotonicNow()
         while let item = link.shared.withLock({ $0.queue.next(now: now) }) {
             count += 1
             switch connection.publish(topic: item.topic, payload: item.payload, retain: item.retain) {

@@ -43,7 +43,7 @@ extension MissingMessages {
         var countedSince: UnixTime? { subscription?.time ?? firstMessageTime }
 
         var bytes: [UInt8] {
-            let time: UnixTime? = newRoutes.count <= Self.newRouteLimit ? countedSince : nil
+            let time = newRoutes.count <= Self.newRouteLimit ? countedSince : nil
             let subscription = time == nil ? nil : subscription
             var flags: UInt8 = hasHadPeers ? 1 : 0
             if subscription == nil { flags |= 2 }

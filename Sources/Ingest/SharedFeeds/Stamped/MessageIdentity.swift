@@ -86,7 +86,7 @@ struct MessageIdentity: Sendable {
     }
 
     mutating func note(_ set: StampSet) {
-        let unknown: [StampStream] = set.parts.keys.filter { routes[$0.epoch]?.contains($0.route) != true }
+        let unknown = set.parts.keys.filter { routes[$0.epoch]?.contains($0.route) != true }
         for stream in unknown.sorted() { note(stream) }
     }
 

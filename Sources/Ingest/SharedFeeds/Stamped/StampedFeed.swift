@@ -184,7 +184,7 @@ struct StampedFeed: Sendable {
         let isBehindOthers =
             heldMarks.parts[mark.stream] != nil || open.contains { $0.wasHeld && $0.marks.parts[mark.stream] != nil }
         // Peers disregard all work of a gateway whose oldest commit takes too long.
-        let isUndisputed: Bool = peers.isEmpty || isUpToDate && !hasHungCommit(now: now)
+        let isUndisputed = peers.isEmpty || isUpToDate && !hasHungCommit(now: now)
         if owner == .thisGateway, isUndisputed, !isBehindOthers, claimEnd(of: mark, now: now) == nil {
             taken.insert(mark)
             return .process
@@ -453,7 +453,7 @@ struct StampedFeed: Sendable {
     private mutating func take(_ request: Request, now: MonotonicInstant) -> [Held] {
         let requested = request.marks
         var marks = requested.intersection(heldMarks)
-        let isCommitOverdue: Bool = if case .stopping(_, _, let end?) = connection { end <= now } else { false }
+        let isCommitOverdue = if case .stopping(_, _, let end?) = connection { end <= now } else { false }
         // A gateway that stops cannot wait to see whether a peer without an answer is dead.
         for peer in peers where peer.work.end > now && (!isStopping || peer.answered == request.number) {
             if !isCommitOverdue { marks = marks.subtracting(identity.part(of: marks, in: peer.work.open)) }

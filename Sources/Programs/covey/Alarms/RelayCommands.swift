@@ -23,16 +23,16 @@ struct RelaysCommand: ParsableCommand {
             .left("FOR", least: 16),
         ])
         // The reason is the purpose of this table, so it goes below its row where it would be cut.
-        var others: Table = table
+        var others = table
         others.rows = relays.map { cells(of: $0) + [Cell("")] }
         let widths: [Int] = others.naturalWidths().full.dropLast()
-        let room: Int = terminal.width - widths.reduce(0) { $0 + $1 + Table.gap }
+        let room = terminal.width - widths.reduce(0) { $0 + $1 + Table.gap }
         for relay in relays {
             let protection = relay.protection
             let preposition = protection == nil ? ", until " : "; an override lasts until "
             let until = relay.overrideEnd.map { preposition + LocalTime($0).full } ?? ""
-            let reason: String = (protection == nil ? relay.reason ?? "" : "a protection") + until
-            let fits: Bool = columns(reason) <= room
+            let reason = (protection == nil ? relay.reason ?? "" : "a protection") + until
+            let fits = columns(reason) <= room
             table.rows.append(cells(of: relay) + [Cell(fits ? reason : "")])
             if !fits { table.note(reason, .plain) }
             table.note(protection)
@@ -46,7 +46,7 @@ struct RelaysCommand: ParsableCommand {
     }
 
     private static func cells(of relay: RelaysDocument.Relay) -> [Cell] {
-        let timer: String = relay.timer == .own ? "its own" : ListText.duration(relay.timerLength)
+        let timer = relay.timer == .own ? "its own" : ListText.duration(relay.timerLength)
         return [relay.device, relay.gateway, relay.reported?.rawValue ?? "–", relay.wanted?.rawValue ?? "–", timer]
             .map { Cell($0) }
     }
@@ -54,7 +54,7 @@ struct RelaysCommand: ParsableCommand {
     /// `control heating: air/temperature is 15.2 °C (12 s ago)`.
     private static func text(ofInput input: RelaysDocument.Input) -> String {
         let unit = input.unit.map { " " + $0 } ?? ""
-        let value: String? =
+        let value =
             input.state ?? input.value.map { ReadingRow.text(of: .number(Value.number($0).plain)) + unit }
         let age = LocalTime.ago(input.time, now: .now)
         return "\(input.rule): \(input.series) \(value.map { "is " + $0 } ?? "has no usable value") (\(age))"
@@ -103,12 +103,12 @@ struct OverrideCommand: ParsableCommand {
     }
 
     func run() throws {
-        let verb: Verb = verb ?? .end
+        let verb = verb ?? .end
         func own(_ answer: RelaysDocument) -> [RelaysDocument.Relay] {
             answer.relays.filter { $0.device == device }
         }
         let parameters = [("device", device), ("verb", verb.rawValue), ("for", length ?? "")]
-        let answer: RelaysDocument = try options.show("POST", target("/v1/override", globs: [], parameters)) {
+        let answer = try options.show("POST", target("/v1/override", globs: [], parameters)) {
             own($0).isEmpty ? [] : RelaysCommand.lines(own($0), $1)
         }
         guard verb != .reset else { return }

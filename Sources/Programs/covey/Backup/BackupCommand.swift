@@ -45,15 +45,15 @@ struct BackupCommand: ParsableCommand {
 
     /// Leaves the reason of a failure for the gateway, which reports it.
     private func runNightly(_ local: GatewayConfiguration, source: String) throws {
-        let directory: String = local.gateway.dataDirectory
-        let report: String = "\(directory)/\(DataFile.backupFailure.pattern)"
+        let directory = local.gateway.dataDirectory
+        let report = "\(directory)/\(DataFile.backupFailure.pattern)"
         let manifest: BackupManifest
         do {
             let folder = try BackupFolder(local.gateway.backupDirectory, of: local.gateway)
             manifest = try save(
                 local, source: source, to: folder.file, withReadings: folder.takesReadings && !noReadings)
         } catch {
-            let reason: String = (error as? Failure)?.message ?? "\(error)"
+            let reason = (error as? Failure)?.message ?? "\(error)"
             FolderOwner.act(in: directory) { try? File.replace(report, with: Array(reason.utf8)) }
             throw Failure(.unhealthy, reason)
         }
@@ -120,9 +120,9 @@ struct BackupCommand: ParsableCommand {
     /// Renames the backup that would be replaced.
     private func keep(_ earlier: BackupManifest, of file: String) throws {
         let backups = KeptBackups(of: file)
-        let kept: String = try backups.add(earlier)
+        let kept = try backups.add(earlier)
         if !nightly { printMessage("the new backup lacks data of the earlier one, which is therefore kept as \(kept)") }
-        guard let deleted: String = try backups.deleteSurplus(after: kept) else { return }
+        guard let deleted = try backups.deleteSurplus(after: kept) else { return }
         printMessage("deleted \(deleted), as only \(KeptBackups.limit) earlier backups are kept")
     }
 

@@ -18,26 +18,26 @@ struct BackupFolder {
     let takesReadings: Bool
 
     init(_ path: String, of gateway: IdentityConfiguration) throws {
-        let isDefault: Bool = path == IdentityConfiguration.defaultBackupDirectory
+        let isDefault = path == IdentityConfiguration.defaultBackupDirectory
         if isDefault {
             mkdir(File.parent(of: path), 0o755)
             mkdir(path, 0o700)
         }
-        guard let device: dev_t = Self.device(of: path) else {
+        guard let device = Self.device(of: path) else {
             throw Failure(.unhealthy, "\(path) does not exist, or its disk is missing")
         }
-        let isOnSystemDisk: Bool = device == Self.device(of: "/")
-        let mountPoints: [String] = (isOnSystemDisk ? ["/mnt", "/media"] : []) + Self.missingMounts
+        let isOnSystemDisk = device == Self.device(of: "/")
+        let mountPoints = (isOnSystemDisk ? ["/mnt", "/media"] : []) + Self.missingMounts
         guard isDefault || !mountPoints.contains(where: { (File.resolved(path) + "/").hasPrefix($0 + "/") }) else {
             throw Failure(.unhealthy, "the disk of \(path) is not mounted")
         }
         file = "\(path)/\(gateway.name).tar.gz"
         takesReadings = !isDefault && device != Self.device(of: gateway.dataDirectory)
         let large: [DataFile] = takesReadings ? [.ring, .statistics] : []
-        let needed: Int = large.reduce(Self.smallSize + Self.reserve) {
+        let needed = large.reduce(Self.smallSize + Self.reserve) {
             $0 + (Self.status(of: "\(gateway.dataDirectory)/\($1.pattern)")?.st_size ?? 0)
         }
-        let free: Int = VolatileStorage.freeBytes(path)
+        let free = VolatileStorage.freeBytes(path)
         guard free >= needed else {
             throw Failure(
                 .unhealthy, "\(path) has \(free >> 20) MiB free, and a backup may need \(needed >> 20) MiB")
@@ -46,7 +46,7 @@ struct BackupFolder {
 
     /// The mount points of `/etc/fstab` that have no disk now.
     private static var missingMounts: [String] {
-        let table: String = String(decoding: (try? File.read("/etc/fstab", limit: 1 << 16)) ?? [], as: UTF8.self)
+        let table = String(decoding: (try? File.read("/etc/fstab", limit: 1 << 16)) ?? [], as: UTF8.self)
         let points: [String] = table.split(separator: "\n").map { $0.split(whereSeparator: \.isWhitespace) }
             .filter { $0.count > 1 && !$0[0].hasPrefix("#") }.map { $0[1].replacing(#"\040"#, with: " ").description }
         return points.filter { $0.hasPrefix("/") && $0 != "/" && device(of: $0) == device(of: $0 + "/..") }

@@ -51,7 +51,7 @@ struct CheckCommand: ParsableCommand {
                 try output.flush()
                 throw ExitCode(Failure.Code.unhealthy.rawValue)
             }
-            let unreadable: [String] = unreadableFiles(of: configuration, at: config).map { finding in
+            let unreadable = unreadableFiles(of: configuration, at: config).map { finding in
                 printable("\(config): \(finding.text)" + (finding.remedy.map { ": " + $0 } ?? ""))
             }
             for line in unreadable { printMessage(line) }

@@ -43,7 +43,7 @@ struct LatestCommand: ParsableCommand {
             var csv = QueryCSV()
             for row in readings.compactMap(ReadingRow.init) { try output.record(row.csv(with: &csv)) }
         case .table:
-            let table: Table = ListText.latest(readings, now: .now, labels: StateLabels(asking: daemon.client))
+            let table = ListText.latest(readings, now: .now, labels: StateLabels(asking: daemon.client))
             for line in readings.isEmpty ? [] : table.lines(.current) { try output.line(line) }
         }
         try output.flush()
@@ -52,9 +52,9 @@ struct LatestCommand: ParsableCommand {
 
     /// If no pattern has a result, a mistyped one is an error. Otherwise it is a remark.
     private func reportUnknownPatterns(beside readings: [JSONValue]) throws {
-        let hasReadings: Bool = !readings.isEmpty
+        let hasReadings = !readings.isEmpty
         // All names of a large site cost far more than the answer.
-        let unanswered: [String] = globs.filter { pattern in
+        let unanswered = globs.filter { pattern in
             !readings.lazy.compactMap(ReadingRow.init).compactMap(\.series).contains(where: Glob(pattern).matches)
         }
         let complaints = unanswered.isEmpty ? [] : try KnownNames(daemon.client).messagesForUnmatched(about: unanswered)

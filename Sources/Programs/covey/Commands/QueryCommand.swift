@@ -144,7 +144,7 @@ struct QueryCommand: ParsableCommand {
                 correction.until > request.since ?? correction.since,
                 correction.since < request.until ?? correction.until
             else { continue }
-            let text: String = "\(series): by correction \(correction.id), \(correction.text)"
+            let text = "\(series): by correction \(correction.id), \(correction.text)"
             printMessage(printable(text + "; they are listed here as they were stored"))
         }
     }

@@ -27,15 +27,15 @@ struct EditCommand: ParsableCommand {
     @OptionGroup var daemon: DaemonOptions
 
     func run() throws {
-        let path: String = absolutePath(config)
+        let path = absolutePath(config)
         try SetupFile(path: path).checkWritable()
         let dialog = Dialog(isOpen: isatty(STDIN_FILENO) == 1)
         let draft = try Draft(of: path)
-        let opened: String = try StoredConfiguration(path: path).texts.joined
-        let continues: Bool =
+        let opened = try StoredConfiguration(path: path).texts.joined
+        let continues =
             draft.hasChanges && draft.isBased(on: opened)
             && dialog.agree("Continue with your last changes, which were not applied?", isProposed: true)
-        if !continues, let kept: String = try draft.begin(with: opened) {
+        if !continues, let kept = try draft.begin(with: opened) {
             printMessage("your last changes were not applied, and are kept in \(kept)")
         }
         while true {
@@ -44,7 +44,7 @@ struct EditCommand: ParsableCommand {
                 try apply(draft.text, named: draft.path, basedOn: opened, at: path, dialog)
                 break
             } catch let failure as Failure {
-                let isCurrent: Bool = (try? StoredConfiguration(path: path).texts.joined) == opened
+                let isCurrent = (try? StoredConfiguration(path: path).texts.joined) == opened
                 printMessage(failure.message)
                 if isCurrent, dialog.agree("Edit the text again?", isProposed: true) { continue }
                 if draft.hasChanges { printMessage("your text is kept in \(draft.path)") }
@@ -87,7 +87,7 @@ struct EditCommand: ParsableCommand {
         guard case .success(let local) = GatewayConfiguration.load(path: path, files: .none),
             case let site = StoredSite(local), site.hasVersions
         else { return }
-        let names: [String] = site.configuration.localEntries.filter { $0.reason == nil }.map(\.name.description)
+        let names = site.configuration.localEntries.filter { $0.reason == nil }.map(\.name.description)
         guard !names.isEmpty else { return }
         printMessage(
             printable("only this board has these, although any could run them: " + names.joined(separator: ", ")))

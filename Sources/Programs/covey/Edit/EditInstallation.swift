@@ -21,7 +21,7 @@ struct EditInstallation {
     /// Prints the faults of the text, each with its line, and throws if there are any.
     func check(_ text: String, named name: String, of stored: StoredConfiguration) throws -> ConfigurationEdit {
         let gateways: [GatewayDocument] = stored.version == nil ? [] : (try? client.document("/v1/gateways")) ?? []
-        let ofPeers: [LocalEntryDocument] = gateways.filter { !$0.isSelf }.flatMap { $0.localEntries ?? [] }
+        let ofPeers = gateways.filter { !$0.isSelf }.flatMap { $0.localEntries ?? [] }
         do {
             return try ConfigurationEdit(
                 text, named: name, of: stored, notifiersOfPeers: ofPeers.filter { $0.section == "notify" }.map(\.name))
@@ -34,8 +34,8 @@ struct EditInstallation {
     }
 
     func run(_ edit: ConfigurationEdit) throws {
-        let path: String = edit.stored.path
-        let isRunning: Bool = (try? client.get("/v1/version")) != nil
+        let path = edit.stored.path
+        let isRunning = (try? client.get("/v1/version")) != nil
         // The other boards may have a newer version, which this one would replace.
         guard isRunning || edit.site == nil || edit.local.cluster == nil else {
             throw Failure(
@@ -69,7 +69,7 @@ struct EditInstallation {
         for note in edit.notes + advice(after: edit) { try report.say(printable(note)) }
         guard isRunning else { return try reportSavedWhileStopped(path) }
         try restart(for: waiting, path: path)
-        let isChanged: Bool = edit.site != nil || edit.board != edit.stored.texts.board
+        let isChanged = edit.site != nil || edit.board != edit.stored.texts.board
         try report.say(isChanged ? "the changes are saved" : "the text is unchanged, and the gateway uses it")
     }
 
@@ -92,19 +92,19 @@ struct EditInstallation {
     }
 
     private func apply(_ site: SiteBundle, of edit: ConfigurationEdit) throws {
-        let request: String = SiteBundle.request(path: Self.siteName, text: site.text, files: site.files)
+        let request = SiteBundle.request(path: Self.siteName, text: site.text, files: site.files)
         func refusingGateways() throws -> [String] {
             try client.site().gateways.filter { $0.state == .alive && $0.fault != nil }.map(\.name)
         }
         let change = SiteChange(client: client)
-        let known: [String] = try refusingGateways()
+        let known = try refusingGateways()
         do {
             // The edit has the notes about lines, with their places in its text.
             try change.post("/v1/site/apply" + (isForced ? "?force" : ""), body: request) {
                 !$0.hasPrefix(Self.siteName + ":")
             }
         } catch {
-            let new: [String] = ((try? refusingGateways()) ?? []).filter { !known.contains($0) }
+            let new = ((try? refusingGateways()) ?? []).filter { !known.contains($0) }
             guard !isForced, !new.isEmpty,
                 try StoredConfiguration(path: edit.stored.path).version != edit.stored.version
             else { throw error }
@@ -120,16 +120,16 @@ struct EditInstallation {
     }
 
     private func installAtRestart(_ site: SiteBundle, of edit: ConfigurationEdit, isRunning: Bool) throws {
-        let path: String = edit.stored.path
-        let canStart: Bool = ServiceCommand.canStart(path)
+        let path = edit.stored.path
+        let canStart = ServiceCommand.canStart(path)
         guard canStart || !isRunning else {
             throw Failure(
                 .unhealthy,
                 "nothing was changed, as these changes of the two parts depend on each other: "
                     + "save them in two steps")
         }
-        if !isForced, let local: GatewayConfiguration = edit.stored.local,
-            let interruption: String = StoredSite(local).interruption(by: edit.merged)
+        if !isForced, let local = edit.stored.local,
+            let interruption = StoredSite(local).interruption(by: edit.merged)
         {
             throw Failure(.unhealthy, interruption + "; --force applies it anyway")
         }
@@ -147,8 +147,8 @@ struct EditInstallation {
             configuration.advice + configuration.installationAdvice + configuration.accessWarnings
                 + configuration.monitoring.alarmsWithoutNotifier().map { "\($0.text): \($0.remedy)" }
         }
-        let known: [String] = edit.stored.merged.map(advice) ?? []
-        let sandbox: [Finding] = ServiceCommand.canStart(edit.stored.path) ? DriverDropIn.findings(edit.merged) : []
+        let known = edit.stored.merged.map(advice) ?? []
+        let sandbox = ServiceCommand.canStart(edit.stored.path) ? DriverDropIn.findings(edit.merged) : []
         return advice(for: edit.merged).filter { !known.contains($0) }
             + sandbox.map {
                 "the service's sandbox: " + [$0.text, $0.remedy].compactMap(\.self).joined(separator: "; run ")
@@ -156,7 +156,7 @@ struct EditInstallation {
     }
 
     private func reportSavedWhileStopped(_ path: String) throws {
-        let hasStarted: Bool = (try? client.get("/v1/version")) != nil
+        let hasStarted = (try? client.get("/v1/version")) != nil
         try report.say(
             "the changes are saved"
                 + (hasStarted ? "" : ", but the gateway does not run: " + ServiceCommand.start(path)))

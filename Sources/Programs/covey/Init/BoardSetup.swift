@@ -76,7 +76,7 @@ struct BoardSetup {
             ? await bounded(Self.discoveryTime * 2) { FoundService.all(within: Self.discoveryTime) } ?? [] : []
         var surveys = try BrokerSurvey.all(settings, services: services, existing: existing) { try load($0) }
         surveys = await BrokerSurvey.listen(at: surveys, for: duration ?? Self.briefTime)
-        while duration == nil, let time: Duration = try await askForMoreTime(after: surveys) {
+        while duration == nil, let time = try await askForMoreTime(after: surveys) {
             surveys = await BrokerSurvey.listen(at: surveys, for: time)
         }
 
@@ -115,8 +115,8 @@ struct BoardSetup {
 
     /// Most sensors send only every few minutes. None can send to a broker that is still closed.
     private func askForMoreTime(after surveys: [BrokerSurvey]) async throws -> Duration? {
-        let answered: [BrokerSurvey] = surveys.filter(\.hasAnswered)
-        let isClosed: Bool = opensBroker || canOpenBroker && answered.allSatisfy(\.isDefault)
+        let answered = surveys.filter(\.hasAnswered)
+        let isClosed = opensBroker || canOpenBroker && answered.allSatisfy(\.isDefault)
         guard dialog.isOpen, !answered.isEmpty, !isClosed, answered.allSatisfy({ proposal(for: $0).devices.isEmpty })
         else { return nil }
         var time: Duration?
@@ -157,7 +157,7 @@ struct BoardSetup {
         let opens = opensBroker && survey.isDefault
         if opens { survey.logInAsGateway() }
         guard opens || survey.hasAnswered else { return }
-        var proposal: DeviceProposal = proposal(for: survey)
+        var proposal = proposal(for: survey)
         if proposal.hasDiscovery {
             try report.say("broker \(survey.planned.name) gets no further devices, as it has one with `discover`")
         }
@@ -270,7 +270,7 @@ struct BoardSetup {
     private func finish() async throws {
         try checkLoginsAreWritten()
         let isChanged = plan.text != existing?.text
-        let target: String = existing?.hasSiteFile == true ? "the site" : path
+        let target = existing?.hasSiteFile == true ? "the site" : path
         if isChanged, !dialog.confirm(existing == nil ? "Write \(path)?" : "Add to \(target)?") {
             throw Failure(.unhealthy, "nothing was written")
         }
@@ -283,7 +283,7 @@ struct BoardSetup {
             if LocalBroker.state == .missing { try report.say("installing mosquitto with apt") }
             try LocalBroker.open()
         }
-        if isChanged, let edit: ConfigurationEdit = try editOfSite() { return try installation.run(edit) }
+        if isChanged, let edit = try editOfSite() { return try installation.run(edit) }
         let configuration = try load(plan, files: .fault)
         if isChanged { try write(configuration) } else { try report.say("there is nothing to add to \(target)") }
 

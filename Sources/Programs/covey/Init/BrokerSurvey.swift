@@ -40,7 +40,7 @@ struct BrokerSurvey: Sendable {
     ) throws -> [BrokerSurvey] {
         var plan = SetupPlan()
         // Whatever answers at the loopback address of a site's board is no broker for the other boards.
-        let isInSite: Bool = existing?.isInSite ?? false
+        let isInSite = existing?.isInSite ?? false
         if !isInSite || !options.broker.isEmpty { plan.brokers = options.brokers(services: services) }
         plan.nameBrokers(after: try load(plan).brokers.map(\.address))
         let configured = existing?.merged.brokers ?? []
@@ -90,7 +90,7 @@ struct BrokerSurvey: Sendable {
         defer { Progress.end() }
         return await withTaskGroup(of: (Int, BrokerSearch.Outcome).self) { group in
             for (index, survey) in surveys.enumerated() {
-                var broker: BrokerConfiguration = survey.settings
+                var broker = survey.settings
                 // The sensors are at the board that has the virtual IP.
                 broker.address.host = broker.siteAddress ?? broker.address.host
                 let search = BrokerSearch(broker: broker, duration: duration, timeout: connectTime)

@@ -28,17 +28,17 @@ struct SiteSetup {
     /// Makes this board the first of a site.
     func begin(with file: String) throws {
         var board = try SiteBoard(path: path, name: name, force: force)
-        let given: String = try Self.text(ofSiteFile: file)
-        let move: EntryMove = try board.planMove(
+        let given = try Self.text(ofSiteFile: file)
+        let move = try board.planMove(
             to: given, attachments: Attachments(folder: Paths.folder(of: absolutePath(file))))
-        let usesOtherServers: Bool = board.usesOtherServers(than: move.replacedBroker)
+        let usesOtherServers = board.usesOtherServers(than: move.replacedBroker)
         try board.adopt(move)
         let local = try board.planned
         // Other programs may rely on the present names.
-        let isNewSite: Bool = !board.isInCluster && !usesOtherServers && !StoredSite(local).hasVersions
-        let sharing: String? = isNewSite ? SiteBundle.sharingBackend(move.siteText) : nil
-        let text: String = sharing ?? move.siteText
-        let bundle: SiteBundle = try Self.load(text, of: file, after: move, local: local)
+        let isNewSite = !board.isInCluster && !usesOtherServers && !StoredSite(local).hasVersions
+        let sharing = isNewSite ? SiteBundle.sharingBackend(move.siteText) : nil
+        let text = sharing ?? move.siteText
+        let bundle = try Self.load(text, of: file, after: move, local: local)
         let installation = MoveInstallation(
             move: move, path: path, local: local, siteName: file, siteText: bundle.text, files: bundle.files)
         if move.changesFiles { try installation.check() }
@@ -60,14 +60,14 @@ struct SiteSetup {
 
     /// Makes a single board a site with the board's name, so that its topics and rows stay as they are.
     func convert(_ single: SiteBoard, address: String?) throws {
-        var board: SiteBoard = single
+        var board = single
         let stored = try StoredConfiguration(path: path)
-        let text: String = try board.makeSiteFile(from: stored.texts.site, address: address)
-        let move: EntryMove = try board.planMove(
+        let text = try board.makeSiteFile(from: stored.texts.site, address: address)
+        let move = try board.planMove(
             to: text, attachments: Attachments(folder: nil, takenNames: stored.siteFiles))
         try board.adopt(move)
-        let local: GatewayConfiguration = try board.planned
-        var places: [String: String] = move.attachments.sources
+        let local = try board.planned
+        var places = move.attachments.sources
         for kept in stored.siteFiles { places[kept] = Paths.keptAttachment }
         let bundle: SiteBundle
         do {
@@ -110,7 +110,7 @@ struct SiteSetup {
     private func check(_ address: SiteConfiguration.Address, for local: GatewayConfiguration) throws {
         guard ServiceCommand.canStart(path) else { return }
         try AddressInstaller.check(address)
-        let isOurs: Bool = SiteStore.resolution(of: local).configuration.site?.address?.host == address.host
+        let isOurs = SiteStore.resolution(of: local).configuration.site?.address?.host == address.host
         guard isOurs || !AddressInstaller.isInUse(address.host, port: address.port) else {
             throw Failure(
                 .unhealthy,
@@ -121,16 +121,16 @@ struct SiteSetup {
 
     /// Writes `covey.toml`, and gives the gateway the site file.
     private func install(_ installation: MoveInstallation, _ bundle: SiteBundle, on board: SiteBoard) throws {
-        let local: GatewayConfiguration = installation.local
+        let local = installation.local
         let change = SiteChange(client: DaemonClient(path: local.api.socket))
-        let canStart: Bool = ServiceCommand.canStart(path)
-        let move: EntryMove = installation.move
+        let canStart = ServiceCommand.canStart(path)
+        let move = installation.move
         if move.changesFiles, canStart, board.isInCluster, move.replacedBroker == nil, ServiceCommand.isRunning {
             try installation.apply(through: change)
             return try write(board, nil)
         }
         // Without the service, the file may be meant for another machine, or a gateway of a cluster may be running.
-        let mayStore: Bool = canStart || !board.isInCluster && access(local.gateway.dataDirectory, W_OK) == 0
+        let mayStore = canStart || !board.isInCluster && access(local.gateway.dataDirectory, W_OK) == 0
         if move.changesFiles, mayStore { return try installation.atRestart.run { try write(board, nil) } }
         try write(board, nil)
         guard canStart else {

@@ -31,8 +31,8 @@ struct InviteCommand: AsyncParsableCommand {
     private static let noAddress: String = "none"
 
     func run() async throws {
-        let path: String = absolutePath(config)
-        let client: DaemonClient = daemon.client(ofConfiguration: path)
+        let path = absolutePath(config)
+        let client = daemon.client(ofConfiguration: path)
         if case .success(let local) = GatewayConfiguration.load(path: path, files: .none), local.cluster == nil,
             local.api.socket == client.path
         {
@@ -55,14 +55,14 @@ struct InviteCommand: AsyncParsableCommand {
         try report.say(
             "This board becomes the site \(merged.site?.name ?? board.name), and its gateway restarts. "
                 + "Topics, rows, alarms and relays continue.")
-        let needsAddress: Bool = board.ownBrokerPort != nil && merged.site?.address == nil
-        var chosen: String? = try address.map(Self.checked)
+        let needsAddress = board.ownBrokerPort != nil && merged.site?.address == nil
+        var chosen = try address.map(Self.checked)
         if chosen == nil, needsAddress {
             chosen = try await askForAddress(dialog)
         } else if !dialog.confirm("Continue?") {
             throw Failure(.unhealthy, "nothing was changed")
         }
-        let virtualIP: String? = chosen == Self.noAddress ? nil : chosen
+        let virtualIP = chosen == Self.noAddress ? nil : chosen
         try SiteSetup(path: path, name: nil, force: false).convert(board, address: virtualIP)
         if let virtualIP {
             try report.emptyLine()

@@ -18,9 +18,9 @@ extension SiteCommand {
         @OptionGroup var daemon: DaemonOptions
 
         func run() throws {
-            let path: String = absolutePath(config)
+            let path = absolutePath(config)
             try SetupFile(path: path).checkWritable()
-            let hasMoved: Bool = try SiteMove(path: path, client: daemon.client(ofConfiguration: path)).run()
+            let hasMoved = try SiteMove(path: path, client: daemon.client(ofConfiguration: path)).run()
             if !hasMoved { try SetupReport().say("nothing can move to the site file") }
         }
     }

@@ -23,8 +23,8 @@ struct RestartInstallation {
     ///
     /// - Parameter replaceLocal: Writes `covey.toml`, and starts the gateway if that is possible.
     func run(replaceLocal: () throws -> Void) throws {
-        let canStart: Bool = ServiceCommand.canStart(path)
-        let before: String? = try? File.readText(path, limit: 4 << 20)
+        let canStart = ServiceCommand.canStart(path)
+        let before = try? File.readText(path, limit: 4 << 20)
         // A stopping gateway reads `covey.toml`, and would switch off the relays that have left it.
         if canStart { ServiceCommand.stop() }
         let version: SiteVersion.Key

@@ -36,10 +36,10 @@ struct SiteChange {
 
     /// Returns the text of the gateway's newest version, and the names of its files.
     func newestFile() throws -> (text: String, files: [String]) {
-        guard let newest: String = SiteText(site: try client.site()).newest else {
+        guard let newest = SiteText(site: try client.site()).newest else {
             throw Failure(.usage, "this gateway has no site file: sudo covey invite makes a single board a site")
         }
-        let document: SiteFileDocument = try file(newest)
+        let document = try file(newest)
         return (document.text, document.files)
     }
 

@@ -15,7 +15,7 @@ struct SiteMove {
     /// Returns `false` if nothing can move.
     func run() throws -> Bool {
         let change = SiteChange(client: client)
-        let installation: MoveInstallation = try plan(site: change.newestFile())
+        let installation = try plan(site: change.newestFile())
         guard installation.move.changesFiles else {
             try installation.describe()
             return false
@@ -37,7 +37,7 @@ struct SiteMove {
             local: text, at: path, site: site.text, attachments: Attachments(folder: nil, takenNames: site.files))
         switch GatewayConfiguration.load(text: move.localText, path: path, files: .note) {
         case .failure(let faults):
-            let messages: String = faults.errors.map(\.message).joined(separator: "; ")
+            let messages = faults.errors.map(\.message).joined(separator: "; ")
             throw Failure(
                 .usage, "nothing was changed, as the entries that stay in \(path) have errors: \(messages)")
         case .success(let local):

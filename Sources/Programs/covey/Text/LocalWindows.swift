@@ -40,7 +40,7 @@ struct LocalWindows {
         let value = Value(reading.value)
         if descriptions[series] == nil { try describe(series, like: value) }
         let storer = NodeID(high: 0, low: 0)
-        let quality: Quality = Quality.allCases.first { $0.jsonName == reading.quality } ?? .good
+        let quality = Quality.allCases.first { $0.jsonName == reading.quality } ?? .good
         let origin = Levels.Origin(of: quality, from: DeviceID(reading.device))
         points[series, default: []].append(
             Point(time: reading.time, value: value, isBad: quality == .bad, origin: origin, storer: storer))

@@ -68,7 +68,7 @@ struct ReadingRow {
 
     func csv(with writer: inout QueryCSV) -> ArraySlice<UInt8> {
         var row = JSONWriter(reserving: 192)
-        let names: QueryCSV.Names = writer.names(of: Series(device: DeviceID(device), metric: metric, unit: unit))
+        let names = writer.names(of: Series(device: DeviceID(device), metric: metric, unit: unit))
         writer.write(
             Value(value), of: names, at: time,
             source: QueryCSV.Fields([quality, gateway, node, log]), offset: UInt64(offset), to: &row)

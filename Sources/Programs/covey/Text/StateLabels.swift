@@ -25,7 +25,7 @@ final class StateLabels {
     }
 
     func states(of device: String, _ metric: String) -> StateNames {
-        let names: StateNames? = declared["\(device)/\(metric)"]
+        let names = declared["\(device)/\(metric)"]
         return StateNames(of: metric, declared: names?.titles == StateNames.plain.titles ? nil : names)
     }
 }

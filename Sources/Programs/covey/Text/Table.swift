@@ -88,7 +88,7 @@ struct Table {
         var pending = 0
         for (index, cell) in cells.enumerated() {
             guard let width = layout.widths[index] else { continue }
-            let text: String =
+            let text =
                 layout.keepsEnds.contains(index)
                 ? Self.withoutMiddle(cell.text, width) : Self.fitted(cell, width, layout)
             let space = width - Console.columns(text)
@@ -112,7 +112,7 @@ struct Table {
 
     private static func withoutMiddle(_ text: String, _ width: Int) -> String {
         guard Console.columns(text) > width else { return text }
-        var end: Substring = text.suffix(width * 2 / 3)
+        var end = text.suffix(width * 2 / 3)
         while Console.columns(String(end)) > width * 2 / 3 { end.removeFirst() }
         return cut(text, to: width - Console.columns(String(end))) + end
     }
@@ -130,7 +130,7 @@ extension Table {
     func layout(_ natural: NaturalWidths, _ terminal: Terminal) -> Layout {
         var layout = Layout(widths: natural.full)
         guard layout.total(indent: indent) > terminal.width else { return layout }
-        let least: [Int] = columns.indices.map { leastWidth(of: $0, natural) }
+        let least = columns.indices.map { leastWidth(of: $0, natural) }
         if Layout(widths: least).total(indent: indent) > terminal.width {
             layout = Layout(widths: natural.short, isShort: true)
         }
@@ -149,16 +149,16 @@ extension Table {
             layout.widths[index]? -= 1
         }
         for (index, names) in natural.names {
-            guard let width: Int = layout.widths[index] else { continue }
+            guard let width = layout.widths[index] else { continue }
             if !Self.areDifferent(names, { cut($0, to: width) }) { layout.keepsEnds.insert(index) }
         }
         return layout
     }
 
     private func leastWidth(of index: Int, _ natural: NaturalWidths) -> Int {
-        let full: Int = natural.full[index]
-        let least: Int = min(full, columns[index].minWidth ?? .max)
-        guard let names: Set<String> = natural.names[index] else { return least }
+        let full = natural.full[index]
+        let least = min(full, columns[index].minWidth ?? .max)
+        guard let names = natural.names[index] else { return least }
         let enough: Int? = (least..<full).first { width in
             Self.areDifferent(names) { cut($0, to: width) }
                 || Self.areDifferent(names) { Self.withoutMiddle($0, width) }

@@ -95,14 +95,14 @@ struct WindowTable {
     /// A state's time is that of the state which people ask for, such as `open 0:03:23`.
     private func text(_ value: JSONValue?, of aggregate: Aggregate, in row: WindowLine) -> String {
         guard let value else { return "–" }
-        guard aggregate == .timeOn || aggregate == .starts, let number: Double = value.double,
-            let states: StateNames = labels?.states(of: row.series.device, row.series.metric)
+        guard aggregate == .timeOn || aggregate == .starts, let number = value.double,
+            let states = labels?.states(of: row.series.device, row.series.metric)
         else { return Self.text(value, of: aggregate) }
         if aggregate == .starts { return (states.notableLevel ? "" : states.ofTrue + " ") + Self.text(value) }
-        let end: Int64 = min(row.window.upperBound.rawValue, range.upperBound, now.rawValue)
+        let end = min(row.window.upperBound.rawValue, range.upperBound, now.rawValue)
         let length = Double(end - max(row.window.lowerBound.rawValue, range.lowerBound)) / 1000
-        let known: Double = row.values.first { $0.aggregate == .known }?.value?.double ?? 0
-        let seconds: Double = states.notableLevel ? number : max(known * length - number, 0)
+        let known = row.values.first { $0.aggregate == .known }?.value?.double ?? 0
+        let seconds = states.notableLevel ? number : max(known * length - number, 0)
         return "\(states[states.notableLevel]) \(Self.text(seconds: seconds))"
     }
 

@@ -124,7 +124,7 @@ struct WebCommand: ParsableCommand {
                 json.member("link", link)
                 json.member("token", token)
                 json.member("role", readOnly ? "read" : "control")
-                if let setupToken: String = page.setupToken { json.member("setup_token", setupToken) }
+                if let setupToken = page.setupToken { json.member("setup_token", setupToken) }
                 json.member("fingerprint", page.fingerprint)
             }
             return try output.line(String(decoding: json.bytes, as: UTF8.self))

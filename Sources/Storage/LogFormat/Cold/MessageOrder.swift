@@ -69,9 +69,9 @@ enum MessageOrder {
             bytes.append(Form.times.rawValue)
             return
         }
-        var byGroup: [UInt8] = [Form.groups.rawValue]
+        var byGroup = [Form.groups.rawValue]
         IntegerColumn.write(order.map { Int64(groups.group[Int($0)]) }, to: &byGroup)
-        var named: [UInt8] = [Form.exceptions.rawValue]
+        var named = [Form.exceptions.rawValue]
         if let moves = moves(order, sorted) { IntegerColumn.write(moves, to: &named) } else { named = byGroup }
         bytes.append(contentsOf: named.count < byGroup.count ? named : byGroup)
     }

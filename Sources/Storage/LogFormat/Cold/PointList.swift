@@ -52,7 +52,7 @@ package enum PointList {
         let times = try IntegerColumn.read(count, from: &reader)
         let form = try reader.byte()
         let values = try TrackValues.read(form, count, from: &reader)
-        let qualities: [Quality]? =
+        let qualities =
             form & TrackForm.hasQualities == 0
             ? nil
             : try IntegerColumn.read(count, from: &reader).map { (number) throws(FormatError) in

@@ -21,7 +21,7 @@ extension StampSet {
         var previous: (stream: StampStream, hour: UInt32)?
         for (stream, part) in parts.sorted(by: { $0.key < $1.key }) {
             for start in stride(from: 0, to: part.rangeCount, by: Self.rangesAtOnce) {
-                let ranges: Range<Int> = start..<min(start + Self.rangesAtOnce, part.rangeCount)
+                let ranges = start..<min(start + Self.rangesAtOnce, part.rangeCount)
                 let end = page.count
                 Self.write(stream, part, ranges, after: previous, to: &page)
                 if page.count > StateKey.valueBytes {
@@ -50,7 +50,7 @@ extension StampSet {
         page.append(varint: stream.birth - (flags & (hasRun | hasRoute) == 0 ? previous?.stream.birth ?? 0 : 0))
         var end: UInt64 = 0
         for index in ranges {
-            let range: Range<Offset> = part.range(at: index)
+            let range = part.range(at: index)
             page.append(varint: range.lowerBound.rawValue - end)
             page.append(varint: range.length)
             end = range.upperBound.rawValue

@@ -30,14 +30,14 @@ extension StampSet {
         @discardableResult
         mutating func insert(_ range: Range<Offset>, hour: UInt32) -> Int {
             self.hour = max(self.hour, hour)
-            let before: Int = rangeCount
+            let before = rangeCount
             if range.isEmpty { return 0 }
             if before == 0 {
                 only = range
             } else if before == 1, range.lowerBound <= only.upperBound, only.lowerBound <= range.upperBound {
                 only = min(only.lowerBound, range.lowerBound)..<max(only.upperBound, range.upperBound)
             } else {
-                var all: OffsetRanges = several.take() ?? OffsetRanges(only)
+                var all = several.take() ?? OffsetRanges(only)
                 all.insert(range)
                 assign(all)
             }
@@ -52,11 +52,11 @@ extension StampSet {
         /// Returns `nil` if no number is left.
         func subtracting(_ other: Part) -> Part? {
             guard several == nil, other.several == nil, other.only.lowerBound <= only.lowerBound else {
-                let rest: OffsetRanges = numbers.subtracting(other.numbers)
+                let rest = numbers.subtracting(other.numbers)
                 return rest.isEmpty ? nil : Part(numbers: rest, hour: hour)
             }
             guard !only.isEmpty, other.only.upperBound < only.upperBound else { return nil }
-            var rest: Part = self
+            var rest = self
             rest.only = max(only.lowerBound, other.only.upperBound)..<only.upperBound
             return rest
         }

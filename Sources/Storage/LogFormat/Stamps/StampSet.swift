@@ -134,7 +134,7 @@ package struct StampSet: Hashable, Sendable {
 
     /// Each lost message divides a range. This forgets the shortest ranges of a stream that has too many.
     package mutating func limitRanges(of stream: StampStream) {
-        guard let part: Part = parts[stream], part.rangeCount > 256 else { return }
+        guard let part = parts[stream], part.rangeCount > 256 else { return }
         parts[stream] = Part(numbers: part.numbers.bounded(to: 128), hour: part.hour)
     }
 }

@@ -85,7 +85,7 @@ extension RingLog {
         // An evicted segment may be overwritten once all records of its eviction are durable. This plan achieves that
         // if it leaves no record for a later one.
         let frees = records.dirty.isEmpty ? segments.indices.filter { segments[$0].state == .leaving } : []
-        var touches: Set<Int> = Set(background.map { $0.segment })
+        var touches = Set(background.map { $0.segment })
         if content.block != nil || content.hasRolled, let hot { touches.insert(hot.segment) }
         let plan = WritePlan(
             id: newPlanID(), writes: writes, readings: content.items.reduce(0) { $0 + $1.readings.count },

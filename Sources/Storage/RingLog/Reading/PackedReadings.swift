@@ -43,8 +43,8 @@ package struct PackedReadings: Sendable, RandomAccessCollection {
     package var endIndex: Int { records.count }
 
     package subscript(index: Int) -> TimedReading {
-        let record: Record = records[index]
-        let form: Form = forms[Int(record.form)]
+        let record = records[index]
+        let form = forms[Int(record.form)]
         let value: Value =
             switch form.kind {
             case .number: .number(Double(bitPattern: record.value))
@@ -63,12 +63,12 @@ package struct PackedReadings: Sendable, RandomAccessCollection {
 
     mutating func append(_ reading: Reading, at place: QueryPlace, isTrusted: Bool) {
         let (kind, bits) = pack(reading.value)
-        let timestamp: Timestamp = reading.timestamp
+        let timestamp = reading.timestamp
         let form = Form(
             log: place.log, boot: timestamp.boot, wallOffset: timestamp.wallOffset, isClockTrusted: timestamp.isTrusted,
             isTimeTrusted: isTrusted, hasDeviceTime: reading.deviceTime != nil, quality: reading.quality, kind: kind)
-        let last: UInt32? = records.last?.form
-        let formPlace: UInt32 =
+        let last = records.last?.form
+        let formPlace =
             last.flatMap { forms[Int($0)] == form ? $0 : nil } ?? Self.place(of: form, in: &forms, &formPlaces)
         records.append(
             Record(
@@ -90,7 +90,7 @@ package struct PackedReadings: Sendable, RandomAccessCollection {
     private static func place<Item: Hashable>(of item: Item, in all: inout [Item], _ places: inout [Item: UInt32])
         -> UInt32
     {
-        if let known: UInt32 = places[item] { return known }
+        if let known = places[item] { return known }
         places[item] = UInt32(all.count)
         all.append(item)
         return UInt32(all.count - 1)
@@ -98,7 +98,7 @@ package struct PackedReadings: Sendable, RandomAccessCollection {
 
     /// Sorts them by their ``QueryPlace``.
     mutating func sort(newestFirst: Bool) {
-        let logs: [LogID] = forms.map(\.log)
+        let logs = forms.map(\.log)
         func precedes(_ left: Record, _ right: Record) -> Bool {
             guard left.time == right.time else { return left.time < right.time }
             return QueryPlace(time: left.time, log: logs[Int(left.form)], offset: left.offset)
@@ -111,7 +111,7 @@ package struct PackedReadings: Sendable, RandomAccessCollection {
         guard count < records.count else { return }
         records.removeLast(records.count - count)
         guard !texts.isEmpty else { return }
-        let all: [String] = exchange(&texts, with: [])
+        let all = exchange(&texts, with: [])
         for index in records.indices where forms[Int(records[index].form)].kind == .text {
             texts.append(all[Int(records[index].value)])
             records[index].value = UInt64(texts.count - 1)

@@ -28,7 +28,7 @@ package struct QueryPager: Sendable {
     /// Accepts the result of a plan that was made with ``from``, ``limit`` and oldest first. Returns the readings that
     /// no earlier page had.
     package mutating func accept(_ result: QueryResult) -> [TimedReading] {
-        let readings: [TimedReading] = result.readings
+        let readings = result.readings
         let fresh = readings.filter { !returned.contains(Self.place($0)) }
         isDone = !result.isTruncated || fresh.isEmpty
         if let end = readings.last?.time {

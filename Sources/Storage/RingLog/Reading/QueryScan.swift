@@ -63,13 +63,13 @@ package struct QueryScan {
         // A reading beyond the cutoff shows that the result is truncated.
         let ends: (start: UnixTime?, end: UnixTime?) = (plan.after?.time, result.isTruncated ? cutoff?.time : nil)
         let (early, late) = plan.newestFirst ? (ends.end, ends.start) : (ends.start, ends.end)
-        let first: UnixTime = max(plan.from ?? UnixTime(.min), early ?? UnixTime(.min))
+        let first = max(plan.from ?? UnixTime(.min), early ?? UnixTime(.min))
         return first...max(first, min(plan.to ?? UnixTime(.max), late ?? UnixTime(.max)))
     }
 
     private mutating func read(_ candidate: QueryPlan.Candidate, where matches: (Series) -> Bool) {
         let (plan, cutoff, times) = (plan, cutoff, remainingTimes)
-        let count: Int = result.page.count
+        let count = result.page.count
         do {
             try reader.select(
                 of: candidate.log, candidate.first, candidate.end, at: candidate.place, where: matches,
@@ -101,7 +101,7 @@ package struct QueryScan {
             let newestFirst = plan.newestFirst
             let place = QueryPlace(before: completeUntil, newestFirst: newestFirst)
             let whole = result.page.count
-            let complete: Int = result.page.prefix { $0.place.precedes(before: place, newestFirst: newestFirst) }.count
+            let complete = result.page.prefix { $0.place.precedes(before: place, newestFirst: newestFirst) }.count
             result.page.keepFirst(complete)
             if result.end == nil || complete < whole { result.end = place }
             result.isTruncated = true
@@ -116,7 +116,7 @@ package struct QueryScan {
     }
 
     private mutating func trim() {
-        let count: Int = result.page.count
+        let count = result.page.count
         result.page.sort(newestFirst: plan.newestFirst)
         result.page.keepFirst(plan.limit)
         if count > plan.limit { result.isTruncated = true }

@@ -110,15 +110,15 @@ struct SegmentReader {
         of log: LogID, _ lower: UInt64, _ upper: UInt64, at place: BlockPlace, where matches: (Series) -> Bool,
         when isTimely: (Timestamp) -> Bool, _ body: (UInt64, Reading) -> Void
     ) throws(ReadFailure) {
-        let block: OpenBlock = try block(at: place)
-        if block.frame.runs.count == 1, let run: Run = block.frame.runs.first, run.log == log,
+        let block = try block(at: place)
+        if block.frame.runs.count == 1, let run = block.frame.runs.first, run.log == log,
             lower <= run.first.rawValue, run.first.rawValue + UInt64(run.count) <= upper
         {
             // No other call can need a part of it.
-            let wanted: [Bool] = wantedSeries(of: block, matches)
+            let wanted = wantedSeries(of: block, matches)
             do {
                 return try block.frame.forEach(block.table, at: 0..<run.count, wanted: wanted, when: isTimely) {
-                    if let reading: Reading = $1 { body(run.first.rawValue + UInt64($0), reading) }
+                    if let reading = $1 { body(run.first.rawValue + UInt64($0), reading) }
                 }
             } catch { throw Self.undecodable }
         }

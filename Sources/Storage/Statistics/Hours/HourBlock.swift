@@ -189,7 +189,7 @@ enum HourBlock {
     static func hours(in bytes: [UInt8]) throws -> [Int64] {
         guard !bytes.isEmpty else { return [] }
         var reader = ByteReader(bytes)
-        let count: Int = try head(from: &reader).count
+        let count = try head(from: &reader).count
         return try IntegerColumn.read(count, from: &reader)
     }
 
@@ -223,7 +223,7 @@ enum HourBlock {
             var level = table[Column.opening.rawValue * count + index] &+ table[Column.least.rawValue * count + index]
             for place in levels.count..<levels.count + Int(levelCount) {
                 level &+= steps[place]
-                let origin: Levels.Origin = Levels.Origin(rawValue: flags[place] >> 1) ?? .live
+                let origin = Levels.Origin(rawValue: flags[place] >> 1) ?? .live
                 levels.append(
                     Levels.Level(value: scale.number(level), isGradual: flags[place] & 1 != 0, origin: origin))
             }
@@ -237,7 +237,7 @@ enum HourBlock {
             guard cell(.hour) < wanted.upperBound else { return }
             defer { firstLevel += Int(cell(.levels)) }
             // The exceptions of an earlier row must be read, as they have no length.
-            let hasExceptions: Bool =
+            let hasExceptions =
                 Marks(rawValue: cell(.marks)).contains(.irregular) || Recipe(packed: cell(.recipe)).keepsDirection
             guard cell(.hour) >= wanted.lowerBound || hasExceptions else { continue }
             // The row is completed in its place, as it is large.

@@ -86,7 +86,7 @@ struct HourChunk: Sendable {
     /// Returns the first hour from this one on that has a row.
     func nextHour(from hour: Int64) throws -> Int64? {
         for (number, bytes) in zip((period * Self.blockCount)..., blocks) where (number + 1) * HourBlock.hours > hour {
-            if let next: Int64 = try HourBlock.hours(in: bytes).first(where: { $0 >= hour }) { return next }
+            if let next = try HourBlock.hours(in: bytes).first(where: { $0 >= hour }) { return next }
         }
         return nil
     }

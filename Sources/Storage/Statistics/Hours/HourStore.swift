@@ -125,7 +125,7 @@ package struct HourStore: Sendable {
     /// Reads the chunks of these hours in one call of the store, and keeps them in this snapshot until the next call.
     /// After a failure each chunk is read by itself, which shows the cause.
     mutating func preload(_ wanted: [(series: StoredSeries, hours: Range<Int64>)]) async {
-        let places: [Place] = wanted.flatMap { series, hours in
+        let places = wanted.flatMap { series, hours in
             storedPeriods(of: series, in: hours).map { Place(series: series, period: $0) }
         }
         preloaded.removeAll(keepingCapacity: true)
@@ -137,14 +137,14 @@ package struct HourStore: Sendable {
     /// Returns a limit before which the series has no row from this hour on, as far as the directory shows; `nil` if it
     /// has none at all.
     func earliestHour(of series: StoredSeries, from hour: Int64) -> Int64? {
-        let stored: Int64? = directory[series]?.lazy.filter { $1.lastHour >= hour }.map(\.key).min()
+        let stored = directory[series]?.lazy.filter { $1.lastHour >= hour }.map(\.key).min()
         if let stored, stored * HourChunk.hours <= hour { return hour }
         return [stored.map { $0 * HourChunk.hours }, unsaved[series]?.nextHour(from: hour)].compactMap(\.self).min()
     }
 
     /// The same, but exact within the period of that hour.
     func nextHour(of series: StoredSeries, from hour: Int64) async -> Int64? {
-        let period: Int64 = HourChunk.period(of: hour)
+        let period = HourChunk.period(of: hour)
         guard directory[series]?[period]?.lastHour ?? .min >= hour else { return earliestHour(of: series, from: hour) }
         let stored: Int64 = (try? await chunk(of: series, period: period).nextHour(from: hour)) ?? hour
         return min(stored, unsaved[series]?.nextHour(from: hour) ?? stored)
@@ -177,7 +177,7 @@ package struct HourStore: Sendable {
     /// Without the rows in memory.
     func chunk(of series: StoredSeries, period: Int64) async throws -> HourChunk {
         guard directory[series]?[period] != nil else { return HourChunk(period: period) }
-        var bytes: [UInt8]? = preloaded[Place(series: series, period: period)]
+        var bytes = preloaded[Place(series: series, period: period)]
         if bytes == nil { bytes = try await store.get(Self.key(series, period), in: Self.chunks) }
         do { return try HourChunk(bytes ?? [], period: period) } catch {
             throw DamagedChunk(series: series, period: period)
@@ -278,7 +278,7 @@ package struct HourStore: Sendable {
     package mutating func save(held: Set<LogID>) async throws -> Int {
         var saved = self
         var writes: [KeyValueWrite] = []
-        var stored: HourStore = self
+        var stored = self
         let changed: [(series: StoredSeries, period: Int64)] = unsaved.keys.sorted().flatMap { series in
             (unsaved[series]?.periods ?? []).sorted().map { (series, $0) }
         }
@@ -286,8 +286,8 @@ package struct HourStore: Sendable {
             if place.isMultiple(of: Self.seriesAtOnce) {
                 await stored.preload(changed[place...].prefix(Self.seriesAtOnce).map { ($0, HourChunk.hours(of: $1)) })
             }
-            let rows: [Summary] = unsaved[series]?.rows(in: HourChunk.hours(of: period)) ?? []
-            var chunk: HourChunk = try await stored.chunk(of: series, period: period)
+            let rows = unsaved[series]?.rows(in: HourChunk.hours(of: period)) ?? []
+            var chunk = try await stored.chunk(of: series, period: period)
             guard (try? chunk.update(with: rows)) != nil, let all = try? chunk.rows() else {
                 throw DamagedChunk(series: series, period: period)
             }
@@ -370,7 +370,7 @@ package struct HourStore: Sendable {
         let sizes = directory.map { series, periods in
             (series: series, bytes: periods.values.reduce(0) { $0 + $1.bytes }, last: lastHour(of: series) ?? 0)
         }
-        let removed: [StoredSeries] = sizes.sorted { ($0.last, $0.series) < ($1.last, $1.series) }.dropLast(limit / 4)
+        let removed = sizes.sorted { ($0.last, $0.series) < ($1.last, $1.series) }.dropLast(limit / 4)
             .sorted { ($0.bytes, $0.last, $0.series) < ($1.bytes, $1.last, $1.series) }
             .prefix(directory.count - limit + limit / 16).map(\.series)
         var rest = self

@@ -67,7 +67,7 @@ package struct Summarizer: Sendable {
         var changed: Rows = [:]
         var mixed: [StoredSeries: [Int64: (row: Summary, points: ArraySlice<Point>)]] = [:]
         let divided = batch.sorted { $0.key < $1.key }.map { (series: $0.key, parts: $0.value.byHour) }
-        let known: Rows = try await rows(of: divided.map { ($0.series, $0.parts.map(\.hour)) })
+        let known = try await rows(of: divided.map { ($0.series, $0.parts.map(\.hour)) })
         for (series, parts) in divided {
             let recipe = meanings.recipe(series)
             let known: [Int64: Summary] = known[series] ?? [:]
@@ -114,7 +114,7 @@ package struct Summarizer: Sendable {
                 missing.append((series, part[0]..<part[part.count - 1] + 1))
             }
         }
-        var stored: HourStore = hours
+        var stored = hours
         for (place, (series, numbers)) in missing.enumerated() {
             if place.isMultiple(of: HourStore.seriesAtOnce) {
                 await stored.preload(Array(missing[place...].prefix(HourStore.seriesAtOnce)))
@@ -147,7 +147,7 @@ package struct Summarizer: Sendable {
         for (log, sources) in found.sorted(by: { $0.key < $1.key }) {
             let storer = meanings.storer(log)
             for (series, points) in sources where !series.isUploadWindow {
-                let place: StoredSeries = meanings.place(series, storer)
+                let place = meanings.place(series, storer)
                 var merge = merges.removeValue(forKey: place) ?? PointMerge()
                 for point in points {
                     merge.add(Point(point, of: series, storer: storer), log: log, offset: point.offset)

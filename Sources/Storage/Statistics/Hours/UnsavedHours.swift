@@ -28,7 +28,7 @@ struct UnsavedHours: Sendable {
 
     /// Returns the first hour from this one on that has a row.
     func nextHour(from hour: Int64) -> Int64? {
-        let packed: [Int64] = blocks.values.flatMap { (try? HourBlock.hours(in: $0)) ?? [] }
+        let packed = blocks.values.flatMap { (try? HourBlock.hours(in: $0)) ?? [] }
         return (packed + unpacked.keys).filter { $0 >= hour }.min()
     }
 

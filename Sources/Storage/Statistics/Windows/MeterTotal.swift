@@ -20,16 +20,16 @@ package struct MeterTotal: Sendable {
     package mutating func add(_ row: WindowRow, conversion: UnitConversion) {
         kinds.formUnion(row.doubts.map(\.kind))
         if row.hasValues { restingValue = row.value(.highest)?.asNumber.map { conversion($0) } }
-        guard row.increase != nil, let part: MeterAccount = row.account?.converted({ conversion($0) }) else { return }
+        guard row.increase != nil, let part = row.account?.converted({ conversion($0) }) else { return }
         changes = changes?.followed(by: part) ?? part
     }
 
     /// `nil` without a value.
     package var account: MeterAccount? {
-        guard let whole: MeterAccount = changes ?? restingValue.map({ MeterAccount(from: $0, to: $0, use: 0) }) else {
+        guard let whole = changes ?? restingValue.map({ MeterAccount(from: $0, to: $0, use: 0) }) else {
             return nil
         }
-        let size: Double = max(whole.first.magnitude, whole.last.magnitude, whole.added, whole.leftOut)
+        let size = max(whole.first.magnitude, whole.last.magnitude, whole.added, whole.leftOut)
         return whole.converted { $0.rounded(digits: 12, of: size) }
     }
 

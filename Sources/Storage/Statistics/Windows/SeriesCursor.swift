@@ -223,7 +223,7 @@ struct SeriesCursor: Sendable {
             first.gapStart = lastNumberTime
         }
         let levels = summary.levels
-        let origin: Levels.Origin = levels.all.first?.origin ?? .live
+        let origin = levels.all.first?.origin ?? .live
         counter?.add(Levels.Level(value: summary.opening, origin: origin), at: first)
         guard summary.count > 1 else { return }
         // A reading may have been sent again with another value.

@@ -56,14 +56,14 @@ struct WindowGrid: RowMaker {
     mutating func add(
         _ summaries: [Summary], _ points: [Point], of series: SeriesDescription, until _: Int64, among _: Int
     ) {
-        let place: Int = places[series.identity] ?? lanes.count
+        let place = places[series.identity] ?? lanes.count
         if place == lanes.count {
             places[series.identity] = place
             lanes.append(Lane(identity: series.identity, meaning: series.meaning))
         }
         cells.removeAll(keepingCapacity: true)
         cells += lanes[place].cells[lanes[place].next...]
-        var rest: ArraySlice<Point> = points[...]
+        var rest = points[...]
         for index in summaries.indices {
             if !rest.isEmpty { add(&rest, before: summaries[index].start, of: series, to: place) }
             add(summaries[index], to: place)
@@ -77,11 +77,11 @@ struct WindowGrid: RowMaker {
     private mutating func add(
         _ points: inout ArraySlice<Point>, before end: Int64, of series: SeriesDescription, to place: Int
     ) {
-        while let time: Int64 = points.first?.time, time < end {
-            let borders: [Int64] = [query.range.lowerBound, query.range.upperBound] + series.handovers
-            let border: Int64 = borders.filter { $0 > time }.reduce(end, min)
-            let limit: Int64 = min(border, (Hour.of(time) + 1) * Hour.length, window(of: time).upperBound.rawValue)
-            let part: ArraySlice<Point> = points.prefix { $0.time < limit }
+        while let time = points.first?.time, time < end {
+            let borders = [query.range.lowerBound, query.range.upperBound] + series.handovers
+            let border = borders.filter { $0 > time }.reduce(end, min)
+            let limit = min(border, (Hour.of(time) + 1) * Hour.length, window(of: time).upperBound.rawValue)
+            let part = points.prefix { $0.time < limit }
             add(Summary(part, Recipe()), to: place)
             points = points[part.endIndex...]
         }
@@ -90,14 +90,14 @@ struct WindowGrid: RowMaker {
     /// A window is approximate if it has only a part of an hour whose readings are gone.
     @inline(__always)
     private mutating func add(_ summary: borrowing Summary, to place: Int) {
-        let earlierEnd: Int64 = exchange(&lanes[place].end, with: summary.end)
+        let earlierEnd = exchange(&lanes[place].end, with: summary.end)
         guard query.range.contains(summary.start) else { return }
         if cells.isEmpty || summary.start >= cells[cells.count - 1].window.upperBound.rawValue {
-            let window: Range<UnixTime> = window(of: summary.start)
-            let start: Int64 = max(window.lowerBound.rawValue, query.range.lowerBound)
+            let window = window(of: summary.start)
+            let start = max(window.lowerBound.rawValue, query.range.lowerBound)
             cells.append(Cell(window: window, isApproximate: earlierEnd > start && summary.start > start))
         }
-        let last: Int = cells.count - 1
+        let last = cells.count - 1
         if summary.totals.good.count > 0 { cells[last].good.merge(summary.totals.good) }
         cells[last].bad &+= UInt32(clamping: summary.totals.bad.count)
         cells[last].texts &+= UInt32(clamping: summary.totals.texts)
@@ -113,14 +113,14 @@ struct WindowGrid: RowMaker {
     private func end(of window: Range<UnixTime>) -> Int64 { min(window.upperBound.rawValue, query.range.upperBound) }
 
     private mutating func number(of storer: NodeID) -> UInt32 {
-        if let known: Int = storers.lastIndex(of: storer) { return UInt32(known) }
+        if let known = storers.lastIndex(of: storer) { return UInt32(known) }
         storers.append(storer)
         return UInt32(storers.count - 1)
     }
 
     mutating func endPage(at time: UnixTime?) {
         horizon = time?.rawValue ?? .max
-        var sorted: [Int] = order.map(\.place)
+        var sorted = order.map(\.place)
         if sorted.count < lanes.count {
             sorted = (sorted + (sorted.count..<lanes.count)).sorted { lanes[$0].identity < lanes[$1].identity }
         }
@@ -142,11 +142,11 @@ struct WindowGrid: RowMaker {
     }
 
     private mutating func removeFirstCell(of place: Int, into rows: inout [WindowRow]) {
-        let cell: Cell = lanes[place].cells[lanes[place].next]
+        let cell = lanes[place].cells[lanes[place].next]
         lanes[place].next += 1
         if lanes[place].next == lanes[place].cells.count { (lanes[place].cells, lanes[place].next) = ([], 0) }
         guard cell.good.count > 0 || cell.bad > 0 || cell.texts > 0 else { return }
-        let start: Int64 = max(cell.window.lowerBound.rawValue, query.range.lowerBound)
+        let start = max(cell.window.lowerBound.rawValue, query.range.lowerBound)
         var row = WindowRow(
             window: cell.window, identity: lanes[place].identity, meaning: lanes[place].meaning,
             storer: storers[Int(cell.storer)], length: min(end(of: cell.window), query.now) - start)

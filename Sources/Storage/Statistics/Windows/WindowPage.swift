@@ -58,7 +58,7 @@ struct WindowPage: Sendable {
 
     /// Returns the place of the route's series, which has this source from now on.
     private mutating func place(of route: SeriesLens.Route, from source: Series) -> Int {
-        let place: Int = places[route.target.identity] ?? inputs.count
+        let place = places[route.target.identity] ?? inputs.count
         if place == inputs.count {
             places[route.target.identity] = place
             inputs.append(Input(route: route))
@@ -75,7 +75,7 @@ struct WindowPage: Sendable {
         guard let first = rows.first, let end = rows.last?.end else { return }
         let fitting = routes(first.isOfNumbers).filter { $0.times.overlaps(first.start...end + 1) }
         for (number, route) in fitting.enumerated() {
-            let place: Int = place(of: route, from: packed.series.series)
+            let place = place(of: route, from: packed.series.series)
             inputs[place].parts.append((packed, route))
             inputs[place].lastHour = max(inputs[place].lastHour, Hour.of(end))
             // The last route changes the rows in place.
@@ -94,7 +94,7 @@ struct WindowPage: Sendable {
     /// The summaries of a series cannot be read, so all its readings are needed.
     mutating func addUnreadable(_ series: Series, routes: [SeriesLens.Route]) {
         for route in routes {
-            let place: Int = place(of: route, from: series)
+            let place = place(of: route, from: series)
             inputs[place].lacksSummaries = true
         }
     }
@@ -160,7 +160,7 @@ struct WindowPage: Sendable {
 
     /// In the order of time, and without overlaps.
     private mutating func summaries(at place: Int) throws -> [Summary] {
-        var input: Input = inputs[place]
+        var input = inputs[place]
         var all = input.unpacked ?? []
         for (packed, route) in input.parts where input.unpacked == nil {
             var rows = try packed.rows()
@@ -213,7 +213,7 @@ struct WindowPage: Sendable {
             let known = summarized[log] ?? OffsetRanges()
             let isNumber = if case .number = points[0].value { true } else { false }
             for route in routes(StoredSeries(series, node: storer), isNumber) {
-                let place: Int = place(of: route, from: series)
+                let place = place(of: route, from: series)
                 var merge = merges.removeValue(forKey: place) ?? PointMerge()
                 for stored in points {
                     var point = Point(stored, of: series, storer: storer)
@@ -282,7 +282,7 @@ struct WindowPage: Sendable {
                 kept += rest
             }
             if !replaced.isEmpty { rows.removeAll { replaced.contains($0.start) } }
-            let target: SeriesDescription = inputs[input].route.target
+            let target = inputs[input].route.target
             engine.add(rows, kept, of: target, until: times.upperBound.rawValue, among: inputs.count)
             (inputs[input].parts, inputs[input].unpacked) = ([], nil)
         }

@@ -99,7 +99,7 @@ package struct WindowReader {
     package static func memory(for query: WindowQuery, series: Int) -> Int {
         let span = min(query.range.upperBound, query.now) - query.range.lowerBound
         let windows = Int(min(max(span / query.windows.length, 0) + 2, Int64(WindowEngine.waitingLimit)))
-        let rowBytes: Int = min(series * windows, query.rowMaker.pageRows) * query.rowMaker.rowBytes
+        let rowBytes = min(series * windows, query.rowMaker.pageRows) * query.rowMaker.rowBytes
         let summaries = min(series * 2 * Int(HourChunk.hours), WindowPage.unpackedLimit)
         // Arrays grow by doubling, and a reading is in three of them while it is merged.
         return rowBytes + summaries * MemoryLayout<Summary>.stride
@@ -129,7 +129,7 @@ package struct WindowReader {
                 try await finish(page, scan.table)
             }
         case .feeding(var page, let points, let times, let next):
-            let end: Int = min(next + Self.seriesAtOnce, page.seriesCount)
+            let end = min(next + Self.seriesAtOnce, page.seriesCount)
             try page.feed(&engine, with: next..<end, points: points, times: times)
             if end < page.seriesCount {
                 stage = .feeding(page, points: points, times: times, next: end)
@@ -186,19 +186,19 @@ package struct WindowReader {
 
     /// Returns the page, and the time until which it has the summaries.
     private mutating func loadSummaries(from store: HourStore) async throws -> (WindowPage, UnixTime) {
-        var store: HourStore = store
-        let selected: [StoredSeries] = selectedSeries(in: store)
+        var store = store
+        let selected = selectedSeries(in: store)
         let start = Hour.of(rest.lowerBound.rawValue)
         // Of the time before the range, only the last rows of each series are read.
         let first = isFirstPage ? max(start, Hour.of(query.range.lowerBound)) : start
         let limit = Hour.of(min(rest.upperBound, expectedEnd ?? rest.upperBound).rawValue + Hour.length - 1)
-        let next: Int64? = earliestHour(of: selected, from: max(first, emptyUntil), in: store)
+        let next = earliestHour(of: selected, from: max(first, emptyUntil), in: store)
         let end = min(limit, next.map { endOfPage(from: $0, of: selected, in: store) } ?? limit)
-        let hours: Range<Int64> = first..<max(first, end)
-        let needsContext: Bool = isFirstPage && query.choice.followsValues
-        let context: Int64 = needsContext ? 2 * CounterFilter.horizon : 0
+        let hours = first..<max(first, end)
+        let needsContext = isFirstPage && query.choice.followsValues
+        let context = needsContext ? 2 * CounterFilter.horizon : 0
         var page = WindowPage(query, lens, store)
-        var later: Int64 = limit
+        var later = limit
         for place in selected.indices {
             if place.isMultiple(of: HourStore.seriesAtOnce) {
                 await Task.yield()
@@ -217,7 +217,7 @@ package struct WindowReader {
     }
 
     private mutating func selectedSeries(in store: HourStore) -> [StoredSeries] {
-        let all: [StoredSeries] = store.series
+        let all = store.series
         if all.count != listed.all.count || !all.allSatisfy(listed.all.contains) {
             let selected = all.filter { lens.isWanted($0.series) && $0.node.map { lens.nodes?.contains($0) } != false }
             listed = (Set(all), selected.sorted())
@@ -263,7 +263,7 @@ package struct WindowReader {
     private func endOfPage(from start: Int64, of selected: [StoredSeries], in store: HourStore) -> Int64 {
         let series = selected.count
         let period = HourChunk.period(of: start)
-        var sizes: [Int] = [1, 1, 1]
+        var sizes = [1, 1, 1]
         for case let entries? in selected.map({ store.directory[$0] }) {
             for place in sizes.indices { sizes[place] += entries[period + Int64(place)]?.bytes ?? 0 }
         }

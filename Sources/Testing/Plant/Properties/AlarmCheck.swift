@@ -80,8 +80,8 @@ struct AlarmCheck: Sendable {
             return
         }
         violatedSince = violatedSince ?? plant.now
-        var lasting: Violation = violation ?? Violation(first: Receipt(in: plant))
-        if let gap: Duration = lasting.gap.take() {
+        var lasting = violation ?? Violation(first: Receipt(in: plant))
+        if let gap = lasting.gap.take() {
             lasting.counted += gap
             lasting.resumption = Receipt(in: plant)
         }
@@ -97,7 +97,7 @@ struct AlarmCheck: Sendable {
             lastEnd = .forgotten
             verdicts.excuse(.lateAlarm, "no gateway has had a card to remember the last end")
         }
-        let overdueTime: Duration? = lastEnd == .forgotten ? nil : violation.map { $0.counted - alarm.hold }
+        let overdueTime = lastEnd == .forgotten ? nil : violation.map { $0.counted - alarm.hold }
         debt?.advance(by: elapsed, in: plant)
         if debt?.isBinding == false {
             debt = nil
@@ -108,7 +108,7 @@ struct AlarmCheck: Sendable {
         {
             debt = Receipt(in: plant)
         }
-        let isDue: Bool = overdueTime.map { $0 >= .zero } == true && violation?.gap == nil
+        let isDue = overdueTime.map { $0 >= .zero } == true && violation?.gap == nil
         verdicts.limit(
             .lateAlarm, of: subject, to: Judge.reactionTime, while: (isDue || debt != nil) && plant.owesMessages,
             isWrong: !isActiveOnPhone, "the phone has not got the alarm \(subject)")
@@ -116,7 +116,7 @@ struct AlarmCheck: Sendable {
     }
 
     private mutating func countHold(_ elapsed: Duration, in plant: Plant, _ verdicts: inout Verdicts) {
-        guard var lasting: Violation = violation.take() else { return }
+        guard var lasting = violation.take() else { return }
         lasting.first.advance(by: elapsed, in: plant)
         lasting.resumption?.advance(by: elapsed, in: plant)
         guard lasting.first.isBinding, lasting.resumption?.isBinding != false else {
@@ -138,7 +138,7 @@ struct AlarmCheck: Sendable {
     private mutating func countSoundTime(_ elapsed: Duration, in plant: Plant) {
         recovery?.advance(by: elapsed, in: plant)
         if plant.canNotify { soundTime? += elapsed }
-        let hasLasted: Bool = violatedSince.map { plant.now - $0 >= alarm.hold - Judge.crossingTime } ?? false
+        let hasLasted = violatedSince.map { plant.now - $0 >= alarm.hold - Judge.crossingTime } ?? false
         if hasLasted || recovery?.isBinding == false || plant.isSplit { soundTime = .zero }
     }
 
@@ -148,7 +148,7 @@ struct AlarmCheck: Sendable {
             debt = nil
             // The alarms of the other sensors are also raised by silence, and outlast a violation by a hysteresis.
             guard Yard.sensors.contains(alarm.sensor) else { return }
-            let isFalse: Bool = soundTime.map { $0 > Self.crossingTime } ?? true
+            let isFalse = soundTime.map { $0 > Self.crossingTime } ?? true
             verdicts.forbid(.falseAlarm, of: subject, isWrong: isFalse, "\"\(text)\" was not due")
         } else if text.contains("cleared \(subject) ") {
             isActiveOnPhone = false

@@ -29,7 +29,7 @@ package struct Allowances: Sendable, CustomStringConvertible {
     /// Adds the allowances of another run.
     package mutating func add(_ other: Allowances) {
         for check in PlantCheck.allCases {
-            if let added: Times = other.times[check] { add(added, to: check) }
+            if let added = other.times[check] { add(added, to: check) }
         }
         excuses.merge(other.excuses) { $0.merging($1, uniquingKeysWith: +) }
         faults += other.faults
@@ -58,10 +58,10 @@ package struct Allowances: Sendable, CustomStringConvertible {
     package var description: String {
         var lines: [String] = []
         for check in PlantCheck.allCases {
-            if let times: Times = times[check], times.total > .zero {
-                let seconds: [Int64] = Set([times.shortest, times.longest].map(\.components.seconds)).sorted()
-                let share: Double = (times.applied / times.total * 1000).rounded() / 10
-                let range: String = seconds.map(String.init).joined(separator: " to ")
+            if let times = times[check], times.total > .zero {
+                let seconds = Set([times.shortest, times.longest].map(\.components.seconds)).sorted()
+                let share = (times.applied / times.total * 1000).rounded() / 10
+                let range = seconds.map(String.init).joined(separator: " to ")
                 lines.append("  \(check.rawValue): \(range) s; it applies for \(share) % of the time")
             }
             for (reason, count) in excuses[check, default: [:]].sorted(by: <) {

@@ -18,7 +18,7 @@ package struct DefaultTimerCheck: Sendable {
     private var name: String { relay.rawValue }
 
     mutating func advance(by elapsed: Duration, in plant: Plant, _ verdicts: inout Verdicts) {
-        let isServed: Bool = plant.serves(relay)
+        let isServed = plant.serves(relay)
         servedTime = isServed ? servedTime + elapsed : .zero
         guard isAlwaysTimed else { return }
         verdicts.limit(

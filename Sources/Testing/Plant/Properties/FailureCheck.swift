@@ -15,8 +15,8 @@ struct FailureCheck: Sendable {
 
     static func all(in scenario: PlantScenario) -> [FailureCheck] {
         guard scenario.alarmFile == .site else { return [] }
-        let sensors: [Sensor] = scenario.example?.supply.probes ?? Plant.loops.map(\.sensor)
-        let maximumAge: Duration = scenario.example == nil ? PlantRules.silence : ExampleSite.maximumAge
+        let sensors = scenario.example?.supply.probes ?? Plant.loops.map(\.sensor)
+        let maximumAge = scenario.example == nil ? PlantRules.silence : ExampleSite.maximumAge
         return sensors.map { FailureCheck(.deadProbe($0.name), of: $0.device, noticeTime: maximumAge) }
             + scenario.relays.map { FailureCheck(.deviceOff($0), of: $0.rawValue, noticeTime: Judge.reactionTime) }
     }
@@ -29,8 +29,8 @@ struct FailureCheck: Sendable {
     }
 
     mutating func notified(_ message: MessageParts, in plant: Plant) {
-        let names: [String] = [device, "new-" + device]
-        let isStillWrong: Bool = names.contains { MessageParts.names($0, in: message.lasting) }
+        let names = [device, "new-" + device]
+        let isStillWrong = names.contains { MessageParts.names($0, in: message.lasting) }
         if !isStillWrong, names.contains(where: { MessageParts.names($0, in: message.ends) }) { isNotified = false }
         guard message.news.contains("FAULT: ") || message.news.contains(" silent") else { return }
         if names.contains(where: { MessageParts.names($0, in: message.news) }) { isNotified = true }

@@ -46,7 +46,7 @@ struct MessageCheck: Sendable {
         case .network: return (["devices are out of reach"], "devices were out of reach")
         case .leak: return (["ALARM stray-flow"], nil)
         case .quietSensor(let sensor):
-            let name: String = sensor.device
+            let name = sensor.device
             return (["sensor \(name)", "(\(name)", ", \(name)", "and \(name))"], nil)
         }
     }
@@ -57,7 +57,7 @@ struct MessageCheck: Sendable {
 
     /// The part of a message that tells of new faults, without what another check judges.
     private func accusations(in text: String) -> Substring {
-        let present: Substring = MessageParts(text).news
+        let present = MessageParts(text).news
         guard case .relay(let relay) = subject, let partner = ExampleSite.needs(of: relay).interlock else {
             return present
         }

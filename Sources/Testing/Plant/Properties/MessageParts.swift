@@ -10,9 +10,9 @@ struct MessageParts: Sendable {
     let lasting: Substring
 
     init(_ text: String) {
-        let parts: [Substring] = text.split(separator: "fault ended: ", maxSplits: 1, omittingEmptySubsequences: false)
+        let parts = text.split(separator: "fault ended: ", maxSplits: 1, omittingEmptySubsequences: false)
         news = parts[0]
-        let rest: [Substring] = parts.dropFirst().first?.split(separator: "Still wrong: ", maxSplits: 1) ?? []
+        let rest = parts.dropFirst().first?.split(separator: "Still wrong: ", maxSplits: 1) ?? []
         ends = rest.first ?? ""
         lasting = rest.dropFirst().first ?? ""
     }

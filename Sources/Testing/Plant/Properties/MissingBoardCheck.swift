@@ -32,7 +32,7 @@ struct MissingBoardCheck: Sendable {
         let ends: [String] = ["gateway \(gateway) did not", "gateway \(gateway) reached", "local network was down"]
         if ends.contains(where: message.ends.contains) { isToldMissing = false }
         if message.ends.contains(" more"), plant.works(board: board) { isToldMissing = false }
-        let isCounted: Bool = message.countsFaults && !plant.hasPower(board: board)
+        let isCounted = message.countsFaults && !plant.hasPower(board: board)
         if isCounted || message.news.contains("gateway \(gateway) does not") { isToldMissing = true }
     }
 }

@@ -11,9 +11,9 @@ struct NurseryCheck: Sendable {
     private var name: String { control.relay.rawValue }
 
     mutating func advance(in plant: Plant, _ verdicts: inout Verdicts) {
-        let value: Double = plant.value(of: control.sensor)
-        let isOn: Bool = plant.isOn(control.relay)
-        let isWrong: Bool = isOn ? value < control.limits.lowerBound : value > control.limits.upperBound
+        let value = plant.value(of: control.sensor)
+        let isOn = plant.isOn(control.relay)
+        let isWrong = isOn ? value < control.limits.lowerBound : value > control.limits.upperBound
         if isWrong { hasCause = true }
         for check: PlantCheck in [.satisfiedButOn, .neededButOff] {
             verdicts.limit(
@@ -24,7 +24,7 @@ struct NurseryCheck: Sendable {
     }
 
     mutating func switched(in plant: Plant, _ verdicts: inout Verdicts) {
-        let isOn: Bool = plant.isOn(control.relay)
+        let isOn = plant.isOn(control.relay)
         verdicts.forbid(
             isOn ? .startAgainstReading : .needlessStop, of: name, isWrong: !hasCause,
             "the \(name) \(isOn ? "starts" : "stops"), although \(control.sensor.name) has not asked for that")

@@ -163,7 +163,7 @@ extension World {
 
     /// The only card with the new key was lost before a peer had fetched it. The operator aborts that rotation.
     private func abortRotationWithoutKey() {
-        guard hasKeys, let first: SimulatedGateway = present.first,
+        guard hasKeys, let first = present.first,
             present.allSatisfy({ $0.process?.core.cluster?.keyRotation?.state.rotation?.stage == .lacking })
         else { return }
         step(first, .keys(.abort))

@@ -12,7 +12,7 @@ package final class RuleRecording {
     package init() {}
 
     func add(_ event: RuleEngine.Event, _ directives: [RuleEngine.Directive], of gateway: Int, at time: Int64) {
-        let outputs: [String] = directives.compactMap(Self.description)
+        let outputs = directives.compactMap(Self.description)
         guard !outputs.isEmpty else { return }
         text += "\(time) g\(gateway) \(Self.description(of: event)): \(outputs.joined(separator: "; "))\n"
     }

@@ -108,7 +108,7 @@ extension World {
     private func connect(_ relay: PlantDevice, _ site: PlantSite) {
         let hasPower = site.plant.hasPower(relay)
         let earlier = site.relays[relay]?.connection
-        let isDefaultDue: Bool = site.defaultTimerEnds[relay].map { $0 <= time } == true
+        let isDefaultDue = site.defaultTimerEnds[relay].map { $0 <= time } == true
         if isDefaultDue || !hasPower { site.defaultTimerEnds[relay] = nil }
         if !site.plant.isOn(relay) {
             // For a relay that starts by itself.
@@ -219,7 +219,7 @@ extension World {
 
     /// A last will from a broker's queue ends no value, so only a gateway that is connected gets it.
     private func publishDeparture(of sensor: Sensor, _ site: PlantSite) {
-        guard let broker: Int = site.sensors.broker, let reader = withoutOutsiders(readers(of: broker, site)).first
+        guard let broker = site.sensors.broker, let reader = withoutOutsiders(readers(of: broker, site)).first
         else { return }
         site.see(.offline(sensor: sensor.name))
         schedule(0, reader, .rules(.departure(sensor)))

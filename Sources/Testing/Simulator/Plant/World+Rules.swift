@@ -150,7 +150,7 @@ extension World {
 
     private func answer(_ empty: HistoryRequest, at gateway: SimulatedGateway) -> HistoryRequest {
         guard let ring = gateway.core?.ring else { return empty }
-        var request: HistoryRequest = empty
+        var request = empty
         let plan = ring.queryPlan(
             from: request.since, to: nil, newestFirst: true, limit: request.limit ?? .max, copies: true)
         for timed in plan.perform(on: gateway.disk, where: { $0 == empty.source.series }).readings.reversed()
@@ -199,7 +199,7 @@ extension World {
         followMembers(of: gateway, process)
         if let due = process.duties.nextTick, due <= uptime(gateway) { step(gateway, duties: .tick) }
         if process.ticks.isMultiple(of: 4) { pollInputs(from: gateway, process, site) }
-        let hasNewDuties: Bool =
+        let hasNewDuties =
             exchange(&process.dutyRevision, with: process.duties.revision) != process.duties.revision
         if hasNewDuties || process.engine.nextTick <= uptime(gateway) { step(gateway, rules: .tick) }
         if site.scenario.hasSite { renewLease(of: gateway, process, site) }
@@ -211,14 +211,14 @@ extension World {
         step(gateway, duties: .handicap(handicap))
         guard process.ticks.isMultiple(of: 40) else { return }
         writeRules(of: gateway, process, site)
-        if site.scenario.hasNursery, let core: GatewayCore = gateway.core {
+        if site.scenario.hasNursery, let core = gateway.core {
             site.boards[gateway.index].quietSeries = (core.latest.allEntries + core.copiedLatest.allEntries).filter {
                 $0.stored.reading.series.description == Nursery.float.name
             }
         }
-        if let recording: RuleRecording = site.recording {
-            let status: [Condition] = conditions(of: gateway, process).sorted { $0.severity > $1.severity }
-            let now: Timestamp = gateway.clock.timestamp(time, jitter: 0)
+        if let recording = site.recording {
+            let status = conditions(of: gateway, process).sorted { $0.severity > $1.severity }
+            let now = gateway.clock.timestamp(time, jitter: 0)
             recording.add(
                 status: process.engine.diagnosis(at: now).explained(status, wall: now.wall), of: gateway.index, at: time
             )
@@ -299,11 +299,11 @@ extension World {
 
     func snapshot(of gateway: SimulatedGateway) -> RingSnapshot {
         guard let core = gateway.core, plant?.bug != .storedValuesLost else { return RingSnapshot() }
-        let name: String = "g\(gateway.index)"
-        let hasSite: Bool = plant?.scenario.hasSite == true
-        let owners: LogOwners = core.owners(node: NodeID(high: 0, low: 0), name: name)
+        let name = "g\(gateway.index)"
+        let hasSite = plant?.scenario.hasSite == true
+        let owners = core.owners(node: NodeID(high: 0, low: 0), name: name)
         return RingSnapshot(of: core, owners: owners, boot: gateway.clock.boot) { series, owner in
-            let isCommon: Bool =
+            let isCommon =
                 hasSite
                 ? Self.board(of: series.device) == nil
                 : owner == name || gateway.process?.rules?.isCommon(series) == true
@@ -349,7 +349,7 @@ extension World {
             case .switchRelay(let device, let isOn, let isForced): send(isOn: isOn, to: device, isForced: isForced)
             case .renewTimer(let device): if site.bug != .timerNotRenewed { send(isOn: true, to: device) }
             case .defaultTimer(let device, let order):
-                if let relay: PlantDevice = relay(named: device) { publish(order, to: relay, from: gateway, site) }
+                if let relay = relay(named: device) { publish(order, to: relay, from: gateway, site) }
             case .askRelay(let device): send(isOn: nil, to: device)
             case .askSensor(let series):
                 // The others cannot be asked.
@@ -378,7 +378,7 @@ extension World {
         }
 
         func send(isOn: Bool?, to device: String, isForced: Bool = false) {
-            guard let relay: PlantDevice = relay(named: device) else { return }
+            guard let relay = relay(named: device) else { return }
             _ = self.send(isOn: isOn, to: relay, isForced: isForced, from: gateway, site)
         }
     }

@@ -126,7 +126,7 @@ extension World {
     private var contestedUpload: String? {
         for sink in sinks.indices {
             for book in reference.logs {
-                let uploads: [Upload] = gateways.compactMap { upload(of: book.log, to: sink, by: $0) }
+                let uploads = gateways.compactMap { upload(of: book.log, to: sink, by: $0) }
                 for (place, one) in uploads.enumerated() {
                     guard let other = uploads[(place + 1)...].first(where: one.competes) else { continue }
                     return "\(book.log) to sink \(sink) by \([one.gateway, other.gateway])"
@@ -153,7 +153,7 @@ extension World {
         guard let cluster = gateway.process?.core.cluster, cluster.setup.sinks.indices.contains(sink) else {
             return nil
         }
-        let id: SinkID = cluster.setup.sinks[sink]
+        let id = cluster.setup.sinks[sink]
         return cluster.replicator.knownLogs.first { $0.log == log && cluster.coordinator.isWorking(id, $0) }
             .map { Upload(gateway: gateway.index, limitedRanges: cluster.coordinator.limitedRanges(id, $0)) }
     }

@@ -8,11 +8,11 @@ extension World {
         // A peer whose disk is slow gets help from any gateway.
         guard ![.slowDisk, .hungDisk].contains(where: scenario.faults.contains) else { return }
         for copy in site.copies where failures.isEmpty {
-            let message: SiteMessage = site.messages[copy.message]
-            let span: ClosedRange<Int64> = message.publishedAt - Self.handoverTime...copy.admittedAt
-            guard let since: Int64 = copy.unwritableSince, since <= span.lowerBound,
+            let message = site.messages[copy.message]
+            let span = message.publishedAt - Self.handoverTime...copy.admittedAt
+            guard let since = copy.unwritableSince, since <= span.lowerBound,
                 message.topic.hasPrefix(SiteFile.commonPrefix), !site.record.isDisturbed(in: span),
-                let peer: SimulatedGateway = gateways.first(where: { couldStore($0.index, throughout: span, site) }),
+                let peer = gateways.first(where: { couldStore($0.index, throughout: span, site) }),
                 site.record.receipts[copy.message].contains(where: { $0.gateway == peer.index })
             else { continue }
             fail(
@@ -22,7 +22,7 @@ extension World {
     }
 
     private func couldStore(_ gateway: Int, throughout span: ClosedRange<Int64>, _ site: SharedSite) -> Bool {
-        let record: SiteRecord = site.record
+        let record = site.record
         return record.firstUnwritableAt[gateway] ?? .max > span.upperBound + Self.handoverTime
             && record.wasReading(gateway, at: span.lowerBound) && record.wasConnected(gateway, throughout: span)
             && !record.routeChanges.contains { span.contains($0.at) }
@@ -38,8 +38,8 @@ extension World {
                 continue
             }
             // A gateway cannot know of a message that the broker has dropped for it alone.
-            guard let last: Int = newest[message.topic], site.messages[last].level != message.level,
-                let copy: SharedSite.Copy = copies[number].first, mustKnow(of: last, before: copy, site),
+            guard let last = newest[message.topic], site.messages[last].level != message.level,
+                let copy = copies[number].first, mustKnow(of: last, before: copy, site),
                 copies[last].contains(where: { $0.device == copy.device })
             else { continue }
             fail(
@@ -49,7 +49,7 @@ extension World {
     }
 
     private func mustKnow(of message: Int, before copy: SharedSite.Copy, _ site: SharedSite) -> Bool {
-        let published: Int64 = site.messages[message].publishedAt
+        let published = site.messages[message].publishedAt
         return !site.record.wasConnected(copy.gateway, throughout: published...copy.admittedAt)
             || site.record.receipts[message].contains { $0.gateway == copy.gateway && $0.at <= copy.admittedAt }
     }

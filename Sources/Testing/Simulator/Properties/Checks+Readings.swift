@@ -12,7 +12,7 @@ extension World {
         if reference.logHistory(stored.log)?.has(stored) ?? false { return }
         if stored.reading.series.isDownsampled { return recordWindow(window: stored, from: gateway) }
         // The readings of a plant are not numbered.
-        let number: Double? = plant == nil ? stored.reading.value.serial ?? -1 : nil
+        let number = plant == nil ? stored.reading.value.serial ?? -1 : nil
         if let number, !(0..<Double(reference.createdAt.count)).contains(number) {
             return fail(.noRottenReading, gateway, "\(Key(stored)) came from no source: \(stored.reading)")
         }

@@ -77,7 +77,7 @@ extension World {
     /// `true` if the ring would refuse the record of a further stream. Large sites reach that with the small segments
     /// of a simulated ring.
     private func isRecordTableFull(_ ring: RingLog) -> Bool {
-        var copy: RingLog = ring
+        var copy = ring
         do {
             try copy.put(StateKey(.max, "a further device"), [UInt8](repeating: 1, count: 32))
             return false

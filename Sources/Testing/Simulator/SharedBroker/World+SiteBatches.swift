@@ -27,18 +27,18 @@ extension World {
         link.awaitsPeers = hasStamps && link.broker.usesStamps == nil
         guard !link.awaitsPeers else { return link.broker.noteWait(now: now(gateway)) }
         link.usesStamps = hasStamps && link.broker.usesStamps == true
-        let batch: LinkBatch = handOver(link, site)
-        let suspects: StoredMessages = batch.suspects(usesStamps: link.usesStamps)
+        let batch = handOver(link, site)
+        let suspects = batch.suspects(usesStamps: link.usesStamps)
         let stored = gateway.withCore { suspects.isEmpty ? [] : suspects.find(in: $0, session: SharedSite.name).stored }
-        let moment: Timestamp = gateway.clock.timestamp(time, jitter: 0)
-        let times: [MessageTime] = MessageTime.all(of: batch, now: now(gateway), timestamp: moment, anchors: [])
-        var plan: BatchPlan = link.planner.route(
+        let moment = gateway.clock.timestamp(time, jitter: 0)
+        let times = MessageTime.all(of: batch, now: now(gateway), timestamp: moment, anchors: [])
+        var plan = link.planner.route(
             batch, times: times, stored: Set(stored ?? []), usesStamps: link.usesStamps,
             in: BatchPlanner.Surroundings(now: now(gateway), wall: moment.wall))
         for claim in plan.claims where claim.device != nil {
             site.record.received(link.number(of: claim), by: gateway.index, at: time)
         }
-        let offers: [SharedMessage] = plan.offers(isShared: link.isShared, sharesGuesses: link.isShared)
+        let offers = plan.offers(isShared: link.isShared, sharesGuesses: link.isShared)
         link.undecided = SiteLink.Undecided(plan: plan, offers: offers, times: times)
         decide(gateway, link, site)
         planWake(link, of: gateway)
@@ -47,10 +47,10 @@ extension World {
     /// Returns the batch as the link gives it to the daemon.
     private func handOver(_ link: SiteLink, _ site: SharedSite) -> LinkBatch {
         for inbound in link.batch {
-            guard let stamp: BrokerStamp = site.messages[inbound.delivery.message].stamp else { continue }
+            guard let stamp = site.messages[inbound.delivery.message].stamp else { continue }
             link.brokerClock?.observe(stamp, arrival: inbound.arrival)
         }
-        let messages: [InboundMessage] = link.batch.enumerated().map { place, inbound in
+        let messages = link.batch.enumerated().map { place, inbound in
             let (delivery, sent) = (inbound.delivery, site.messages[inbound.delivery.message])
             if delivery.packetID > 0 { link.classifier.handedOver(messageID: delivery.packetID) }
             link.numbers[SiteLink.Arrival(time: inbound.arrival, place: place)] = delivery.message
@@ -65,7 +65,7 @@ extension World {
 
     /// Offers a closed batch to the feed, and commits this gateway's share.
     func decide(_ gateway: SimulatedGateway, _ link: SiteLink, _ site: SharedSite) {
-        guard gateway.process?.site === link, var open: SiteLink.Undecided = link.undecided,
+        guard gateway.process?.site === link, var open = link.undecided,
             let (decisions, batch) = open.offers.isEmpty
                 ? ([], nil) : link.broker.admit(open.offers, usesStamps: link.usesStamps, now: now(gateway))
         else { return }
@@ -79,7 +79,7 @@ extension World {
         }
         step(open.times.batchEvent, link, of: gateway)
         guard gateway.process?.site === link else { return }
-        let numbers: [Int] = link.batch.map(\.delivery.message)
+        let numbers = link.batch.map(\.delivery.message)
         submit(open.plan, numbers: numbers, batch: batch, isTakeover: false, of: gateway, link, site)
     }
 
@@ -88,8 +88,8 @@ extension World {
         guard gateway.process?.site === link, link.takeover == nil, !link.toTake.isEmpty, gateway.leaving == nil
         else { return }
         let (batch, messages) = link.toTake.removeFirst()
-        let taken: [SharedMessage] = link.broker.dequeue(batch, messages, now: now(gateway))
-        let numbers: [Int] = taken.map { link.number(of: $0.claim) }
+        let taken = link.broker.dequeue(batch, messages, now: now(gateway))
+        let numbers = taken.map { link.number(of: $0.claim) }
         traceLine("gateway \(gateway.index) takes over \(numbers.map { "#\($0)" })")
         let plan = BatchPlan(takingOver: taken, at: gateway.clock.timestamp(time, jitter: 0).uptime)
         submit(plan, numbers: numbers, batch: batch, isTakeover: true, of: gateway, link, site)
@@ -100,12 +100,12 @@ extension World {
         _ plan: BatchPlan, numbers: [Int], batch: BatchID?, isTakeover: Bool, of gateway: SimulatedGateway,
         _ link: SiteLink, _ site: SharedSite
     ) {
-        var plan: BatchPlan = plan
+        var plan = plan
         link.planner.assign(&plan, series: nil)
         let first = site.copies.count
-        let devices: [DeviceID] = decode(&plan, numbers: numbers, at: gateway, link, site)
-        let session: String? = isTakeover ? nil : gateway.withCore { $0.session(of: SharedSite.name) }
-        var submission: Submission = plan.submission(session: session, broker: SharedSite.name)
+        let devices = decode(&plan, numbers: numbers, at: gateway, link, site)
+        let session = isTakeover ? nil : gateway.withCore { $0.session(of: SharedSite.name) }
+        var submission = plan.submission(session: session, broker: SharedSite.name)
         guard isTakeover || !submission.entries.isEmpty || !submission.counts.isEmpty else {
             if let batch { step(.durable(batch), link, of: gateway) }
             return endBatch(of: gateway, link, site)
@@ -115,7 +115,7 @@ extension World {
         nextTicket += 1
         submission.ticket = commit.ticket
         if isTakeover { link.takeover = commit } else { link.commit = commit }
-        let earlier: [UInt64] = rejections(of: devices, at: gateway)
+        let earlier = rejections(of: devices, at: gateway)
         step(gateway, .submitted(submission))
         for (index, count) in rejections(of: devices, at: gateway).enumerated() where count > earlier[index] {
             site.rejected.insert(site.copies[first + index].message)
@@ -132,9 +132,9 @@ extension World {
             share.messages.map { (place: $0.place, message: $0, device: share.device) }
         }
         return routed.sorted { ($0.place, $0.device) < ($1.place, $1.device) }.map { place, message, device in
-            let number: Int = numbers[place]
+            let number = numbers[place]
             let value = reference.newValue(at: time)
-            let mark: StampMark? = plan.claims.first { $0.place == place && $0.device == device }?.mark
+            let mark = plan.claims.first { $0.place == place && $0.device == device }?.mark
             if mark != nil { checkCopy(ofStamped: number, at: gateway, site) }
             var copy = SharedSite.Copy(
                 message: number, gateway: gateway.index, value: value, admittedAt: time, mark: mark)
@@ -153,7 +153,7 @@ extension World {
 
     /// For each device, the number of its readings that the full ring has rejected so far.
     private func rejections(of devices: [DeviceID], at gateway: SimulatedGateway) -> [UInt64] {
-        let reason: String = GatewayCore.IntakeLoss.ringFull.rawValue
+        let reason = GatewayCore.IntakeLoss.ringFull.rawValue
         return devices.map { gateway.process?.core.ledger[$0].dropped[reason] ?? 0 }
     }
 
@@ -203,7 +203,7 @@ extension SiteLink {
     var isWindowFull: Bool { batch.count { $0.delivery.qos > 0 } + owed.count >= SiteSession.window }
 
     fileprivate func number(of claim: Claim) -> Int {
-        guard let number: Int = numbers[Arrival(time: claim.inbound.arrival, place: claim.place)] else {
+        guard let number = numbers[Arrival(time: claim.inbound.arrival, place: claim.place)] else {
             preconditionFailure("this link has not read the message")
         }
         return number

@@ -114,7 +114,7 @@ extension World {
     func handOver(_ gateway: SimulatedGateway, _ index: Int) {
         let name = gateway.sources[index].name
         let batch = gateway.sources[index].session.batch
-        let messages: [InboundMessage] = batch.map { inbound in
+        let messages = batch.map { inbound in
             var message = InboundMessage(
                 inbound.delivery.message.message, id: inbound.delivery.packetID, qos: 1, kind: inbound.kind,
                 arrival: now(gateway))
@@ -128,17 +128,17 @@ extension World {
         for inbound in batch {
             gateway.sources[index].session.classifier.handedOver(messageID: inbound.delivery.packetID)
         }
-        let moment: Timestamp = gateway.clock.timestamp(time, jitter: 0)
+        let moment = gateway.clock.timestamp(time, jitter: 0)
         var planner = BatchPlanner(routes: BrokerSession.routes, roster: DeviceRegistry())
-        var plan: BatchPlan = planner.route(
+        var plan = planner.route(
             closed, times: MessageTime.all(of: closed, now: now(gateway), timestamp: moment, anchors: []),
             stored: stored, usesStamps: false, in: BatchPlanner.Surroundings(now: now(gateway), wall: moment.wall))
         planner.assign(&plan, series: nil)
         for place in plan.shares.flatMap(\.messages).map(\.place) {
             plan.add(readings(of: batch[place].delivery.message, at: gateway)[...], at: place)
         }
-        let session: String? = has(.forgottenMarks) ? nil : gateway.withCore { $0.session(of: name) }
-        var submission: Submission = plan.submission(session: session, broker: name)
+        let session = has(.forgottenMarks) ? nil : gateway.withCore { $0.session(of: name) }
+        var submission = plan.submission(session: session, broker: name)
         if has(.uncountedRefusal), isTurn(10) { submission.entries = [] }
         if streams.workload.isOne(in: 10) { submission.counts.append(rejection(gateway, index)) }
         submission.ticket = Ticket(nextTicket)

@@ -83,7 +83,7 @@ extension World {
             if gap.reason == .evicted { book.readings[Int(offset)]?.evictedFrom |= gateway.bit }
             return
         }
-        let unheard: Int = claimants(of: offset, in: book.log, at: gateway).count {
+        let unheard = claimants(of: offset, in: book.log, at: gateway).count {
             fate.evictedFrom & ~fate.disks & $0.bit != 0
         }
         // A peer's full ring evicts in spite of its hold, and counts that. The news may still be under way.
@@ -99,7 +99,7 @@ extension World {
         guard let replicator = gateway.process?.core.cluster?.replicator,
             let name = replicator.knownLogs.first(where: { $0.log == log })
         else { return [] }
-        let nodes: [NodeID] = replicator.holders(of: name, at: Offset(offset))
+        let nodes = replicator.holders(of: name, at: Offset(offset))
         return gateways.filter { $0 !== gateway && $0.process?.core.cluster.map { nodes.contains($0.node) } ?? false }
     }
 }

@@ -18,7 +18,7 @@ extension World {
         let device = message.device
         countFault(.rejectNew)
         guard let process = gateway.process else { return }
-        let ring: RingStatistics = process.core.ring.statistics
+        let ring = process.core.ring.statistics
         // Failed writes can cost a full ring the segments for its counts, and it may drop nothing to get them back.
         if ring.retiredSegments > 0, ring.freeSegments == 0 {
             process.refusedWithoutRoom[device, default: 0] += UInt64(message.values.count)

@@ -142,7 +142,7 @@ private func gunzip(_ bytes: [UInt8], limit: Int) -> [UInt8]? {
     guard inflateInit2_(&stream, 15 + 16, ZLIB_VERSION, Int32(MemoryLayout<z_stream>.size)) == Z_OK else { return nil }
     defer { inflateEnd(&stream) }
     var input = bytes
-    var result: Int32 = Z_OK
+    var result = Z_OK
     let output = [UInt8](unsafeUninitializedCapacity: limit) { buffer, count in
         input.withUnsafeMutableBufferPointer { source in
             stream.next_in = source.baseAddress

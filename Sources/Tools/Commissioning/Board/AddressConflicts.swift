@@ -33,7 +33,7 @@ struct AddressConflicts {
         }
         let isOwn = FoundInterface.all.contains { $0.host == host && !$0.isFloating }
         guard !isOwn, !FoundInterface.defaultRoutes.contains(where: { $0.router == host }) else {
-            let advice: String = isOwn ? ", or first give this board another one" : ""
+            let advice = isOwn ? ", or first give this board another one" : ""
             throw Failure(
                 .unhealthy,
                 "\(host) is \(isOwn ? "this board's own address" : "the router"): "

@@ -54,7 +54,7 @@ struct BrokerFiles {
         let passwords = try Self.hashedPasswords(setup, on: system) + others.map { $0 + "\n" }.joined()
         let limit = setup.address == nil ? system.queueLimit : system.queueLimit.inSite
         let settings = limit.applied(to: settings, others: system.mosquittoSettings(with: "", in: self))
-        let present: String? = system.read(accessFile)
+        let present = system.read(accessFile)
         let access = SensorAccess(setup, ownPart: Self.ownPart(of: present ?? ""))
         let merged = accessList(setup, access, present: present)
         // None of a person's lines stay then: without a damaged `user` or `deny`, the others would allow too much.

@@ -14,15 +14,15 @@ struct SensorAccess {
     init(_ setup: BrokerSetup, ownPart: Substring) {
         guard setup.narrowedTopics != nil else {
             // Only the gateway knows its devices, uploads and notifiers.
-            let present: [String] = ownPart.split(separator: "\n").drop { !$0.hasPrefix("user sensor") }.dropFirst()
+            let present = ownPart.split(separator: "\n").drop { !$0.hasPrefix("user sensor") }.dropFirst()
                 .prefix { [Self.denial, Self.commandLimit, Self.clientLimit].contains(where: $0.hasPrefix) }
                 .map(String.init)
-            let required: [String] = setup.deniedTopics.filter { present.isEmpty || $0 != BrokerTopics.valuesFilter }
+            let required = setup.deniedTopics.filter { present.isEmpty || $0 != BrokerTopics.valuesFilter }
             lines = present + required.map { Self.denial + $0 }.filter { !present.contains($0) }
             return
         }
-        let own: [String] = setup.deniedTopics.flatMap(setup.denials)
-        let limits: SensorLimits = setup.limits
+        let own = setup.deniedTopics.flatMap(setup.denials)
+        let limits = setup.limits
         lines =
             (own + limits.topicsOfPeers.subtracting(own).sorted()).map { Self.denial + $0 }
             + limits.commands.sorted().map { Self.commandLimit + $0 }

@@ -44,21 +44,21 @@ package struct ConfigurationEdit {
             try stored.texts.splitting(text, path: name), from: stored.texts, path: stored.path,
             siteFiles: stored.siteFiles, notifiersOfPeers: notifiersOfPeers)
         try withLinesOfDraft(in: sorting.conflicts.text) { () throws(ConfigurationErrors) in
-            let faults: [Diagnostic] = sorting.conflicts.faults
+            let faults = sorting.conflicts.faults
             if !faults.isEmpty { throw ConfigurationErrors(path: name, errors: faults) }
         }
         self.stored = stored
         board = sorting.texts.board
         notes = sorting.notes
-        let local: GatewayConfiguration = try withLinesOfDraft(in: board) { () throws(ConfigurationErrors) in
+        let local = try withLinesOfDraft(in: board) { () throws(ConfigurationErrors) in
             try Self.load(sorting.texts.board, at: stored.path)
         }
         self.local = local
         merged = local
-        if let edited: String = sorting.texts.site, let version: String = stored.version {
-            let marked: String = VersionLine.marking(edited, as: version)
-            let renewed: [String: String] = SiteStore.open(of: local) { $0.renewedFiles(beside: local) }
-            var places: [String: String] = sorting.attachments.sources
+        if let edited = sorting.texts.site, let version = stored.version {
+            let marked = VersionLine.marking(edited, as: version)
+            let renewed = SiteStore.open(of: local) { $0.renewedFiles(beside: local) }
+            var places = sorting.attachments.sources
             for known in stored.siteFiles { places[known] = renewed[known] ?? Paths.keptAttachment }
             let (bundle, checked) = try withLinesOfDraft(in: marked) { () throws(ConfigurationErrors) in
                 let bundle = try SiteBundle(
@@ -80,8 +80,8 @@ package struct ConfigurationEdit {
         notes += unusedNotifiers.map {
             "notify \($0) gets no alarm, as each names its notifiers: add it to their `notify`"
         }
-        let known: [String] = stored.merged.map { ($0.notes + $0.siteNotes).map(\.message) } ?? []
-        let siteText: String = site.map { String(decoding: $0.text, as: UTF8.self) } ?? ""
+        let known = stored.merged.map { ($0.notes + $0.siteNotes).map(\.message) } ?? []
+        let siteText = site.map { String(decoding: $0.text, as: UTF8.self) } ?? ""
         for note in Self.locate(merged.notes, of: board, in: text)
             + Self.locate(merged.siteNotes, of: siteText, in: text)
         where !known.contains(note.message) {
@@ -91,8 +91,8 @@ package struct ConfigurationEdit {
 
     /// The new notifiers that every alarm without `notify` would use, and that none uses.
     private var unusedNotifiers: [String] {
-        let alarms: [AlarmRule] = merged.monitoring.alarms
-        let old: [String] = stored.merged?.monitoring.notifiers.map(\.name) ?? []
+        let alarms = merged.monitoring.alarms
+        let old = stored.merged?.monitoring.notifiers.map(\.name) ?? []
         return merged.monitoring.notifiers.defaultNames.filter { name in
             !alarms.isEmpty && !old.contains(name) && !alarms.contains { ($0.notify + $0.escalation).contains(name) }
         }
@@ -103,11 +103,11 @@ package struct ConfigurationEdit {
             throw ConfigurationErrors(
                 path: path, errors: [Diagnostic(line: 1, column: 1, message: "the file is empty")])
         }
-        let local: GatewayConfiguration = try GatewayConfiguration.load(
+        let local = try GatewayConfiguration.load(
             bytes: Array(text.utf8), path: path, inspect: { ClusterFiles.inspect($0) }
         ).get()
         if let faults = ConfigurationErrors(path: path, notes: local.notes) { throw faults }
-        if let fault: String = local.api.listenerFault {
+        if let fault = local.api.listenerFault {
             throw ConfigurationErrors(path: path, errors: [Diagnostic(line: 1, column: 1, message: fault)])
         }
         return local
@@ -122,11 +122,11 @@ package struct ConfigurationEdit {
     /// An entry that changes its file must be in the new one before it leaves the old one. Else its alarms would end,
     /// and its relays stop.
     private func order(for site: SiteBundle, hasLeft: (board: Bool, site: Bool), notifiersOfPeers: [String]) -> Order {
-        let changesBoard: Bool = board != stored.texts.board
-        let beside: SiteStore.Resolution = SiteStore.resolution(of: local)
-        let fitsOldSite: Bool = beside.refused.isEmpty && beside.configuration.missingNames.isEmpty
+        let changesBoard = board != stored.texts.board
+        let beside = SiteStore.resolution(of: local)
+        let fitsOldSite = beside.refused.isEmpty && beside.configuration.missingNames.isEmpty
         if !changesBoard || !hasLeft.board && fitsOldSite { return .boardFirst }
-        let withOldBoard: GatewayConfiguration? = stored.local.flatMap {
+        let withOldBoard = stored.local.flatMap {
             try? Self.check(site, beside: $0, notifiersOfPeers: notifiersOfPeers)
         }
         return !hasLeft.site && withOldBoard != nil ? .siteFirst : .bothAtRestart

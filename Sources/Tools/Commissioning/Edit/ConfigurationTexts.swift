@@ -17,7 +17,7 @@ package struct ConfigurationTexts: Equatable, Sendable {
     /// The site file comes last, as people add at the end, and most entries belong there.
     package var joined: String {
         guard let site else { return board }
-        let advice: String = "all boards share what follows. Keep this line. New entries may go anywhere."
+        let advice = "all boards share what follows. Keep this line. New entries may go anywhere."
         return "\(board)\n\(Self.divider): \(advice)\n\(site)"
     }
 
@@ -26,8 +26,8 @@ package struct ConfigurationTexts: Equatable, Sendable {
     /// - Parameter path: The name of the text in messages.
     package func splitting(_ text: String, path: String) throws(ConfigurationErrors) -> ConfigurationTexts {
         guard site != nil else { return ConfigurationTexts(board: text, site: nil) }
-        let lines: [String] = ConfigurationText(text).lines
-        let dividers: [Int] = lines.indices.filter { lines[$0].drop(while: \.isWhitespace).hasPrefix(Self.divider) }
+        let lines = ConfigurationText(text).lines
+        let dividers = lines.indices.filter { lines[$0].drop(while: \.isWhitespace).hasPrefix(Self.divider) }
         guard dividers.count == 1 else {
             let fault = Diagnostic(
                 line: (dividers.last ?? 0) + 1, column: 1,
@@ -35,7 +35,7 @@ package struct ConfigurationTexts: Equatable, Sendable {
                 suggestion: "it stands after this board's own settings")
             throw ConfigurationErrors(path: path, errors: [fault])
         }
-        var above: ArraySlice<String> = lines[..<dividers[0]]
+        var above = lines[..<dividers[0]]
         if above.last?.allSatisfy(\.isWhitespace) == true { above.removeLast() }
         return ConfigurationTexts(
             board: above.map { $0 + "\n" }.joined(), site: lines[(dividers[0] + 1)...].joined(separator: "\n"))

@@ -13,8 +13,8 @@ package struct Draft: ~Copyable {
 
     /// Throws while another process has the draft.
     package init(of configuration: String) throws {
-        let stem: Substring = configuration.dropLast(configuration.hasSuffix(".toml") ? 5 : 0)
-        let descriptor: CInt = open(Paths.folder(of: configuration), O_RDONLY | O_CLOEXEC)
+        let stem = configuration.dropLast(configuration.hasSuffix(".toml") ? 5 : 0)
+        let descriptor = open(Paths.folder(of: configuration), O_RDONLY | O_CLOEXEC)
         guard flock(descriptor, LOCK_EX | LOCK_NB) == 0 || errno != EWOULDBLOCK else {
             close(descriptor)
             throw Failure(.unhealthy, "another covey edit runs on this board: close its editor first")
@@ -38,7 +38,7 @@ package struct Draft: ~Copyable {
     /// Replaces the draft. Returns the path that keeps the previous one, if that had changes.
     package func begin(with text: String) throws -> String? {
         if !hasChanges { unlink(path) }
-        let kept: String? = try SetupFile(path: path).write(text)
+        let kept = try SetupFile(path: path).write(text)
         try SetupFile(path: basePath).write(secret: text)
         return kept
     }

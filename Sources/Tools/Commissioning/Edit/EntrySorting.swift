@@ -77,13 +77,13 @@ struct EntrySorting {
     private func keepBrokers(_ board: inout Part, _ site: inout Part) {
         func count(_ parts: Part...) -> Int { parts.reduce(0) { $0 + $1.text.positions(of: "broker").count } }
         func keep(in part: inout Part, from old: Part) {
-            let brokers: [String: String] = Dictionary(
+            let brokers = Dictionary(
                 old.tables.compactMap { entry, position in
                     entry.broker.map { (old.text.copy(at: position).settings, $0) }
                 }
             ) { first, _ in first }
             for position in part.text.tables.indices.dropFirst() where !part.text.tables[position].has("broker") {
-                guard let broker: String = brokers[part.text.tables[position].settings] else { continue }
+                guard let broker = brokers[part.text.tables[position].settings] else { continue }
                 part.text.tables[position].set("broker", to: TOMLText.quoted(broker))
             }
         }
@@ -93,10 +93,10 @@ struct EntrySorting {
     }
 
     private mutating func place(_ board: inout Part, _ site: inout Part, siteFiles: [String]) {
-        let settled: Set<ElementName> = before.site.entries.names.intersection(site.entries.names)
-        let known: Set<ElementName> = before.board.entries.names.union(before.site.entries.names.subtracting(settled))
-        let staying: Set<ElementName> = board.entries.names.intersection(known).subtracting(settled)
-        let reasons: [ElementName: String] = EntryPlacement(
+        let settled = before.site.entries.names.intersection(site.entries.names)
+        let known = before.board.entries.names.union(before.site.entries.names.subtracting(settled))
+        let staying = board.entries.names.intersection(known).subtracting(settled)
+        let reasons = EntryPlacement(
             board.entries.all + site.entries.all.filter { !settled.contains($0.name) },
             hasSiteBroker: site.entries.site?.address != nil,
             obstacles: Dictionary(uniqueKeysWithValues: staying.map { ($0, "this board has had it") })
@@ -108,11 +108,11 @@ struct EntrySorting {
         let toBoard = site.tables.filter { entry, _ in
             !settled.contains(entry.name) && reasons[entry.name] != nil && board.admits(entry.name.section)
         }
-        let ownSections: [String] = GatewayConfiguration.declarations.filter { !$0.isAllowedInSite }.map(\.name)
-        let sections: [Int] = ownSections.flatMap(site.text.positions).sorted()
+        let ownSections = GatewayConfiguration.declarations.filter { !$0.isAllowedInSite }.map(\.name)
+        let sections = ownSections.flatMap(site.text.positions).sorted()
 
-        let forSite: [ConfigurationText.Table] = toSite.map { entry, position in
-            var table: ConfigurationText.Table = Self.copy(entry, at: position, of: board)
+        let forSite = toSite.map { entry, position in
+            var table = Self.copy(entry, at: position, of: board)
             // The site's file of that name may be another secret than the board's.
             for (key, file) in entry.files.sorted(by: <)
             where name(of: file).map(siteFiles.contains) == true
@@ -122,15 +122,15 @@ struct EntrySorting {
             }
             return table
         }
-        let forBoard: [ConfigurationText.Table] =
+        let forBoard =
             sections.map(site.text.copy) + toBoard.map { Self.copy($0, at: $1, of: site) }
         for (_, position) in toSite { board.text.remove(at: position, keepsComments: false) }
         for position in (sections + toBoard.map(\.position)).sorted() {
             site.text.remove(at: position, keepsComments: false)
         }
-        var seen: Set<ElementName> = before.board.entries.names.union(settled)
+        var seen = before.board.entries.names.union(settled)
         for entry in (board.tables + toBoard).map(\.entry) where seen.insert(entry.name).inserted {
-            guard let reason: String = reasons[entry.name] else { continue }
+            guard let reason = reasons[entry.name] else { continue }
             notes.append(
                 "\(entry.name) runs only on this board" + (staying.contains(entry.name) ? "" : ", as \(reason)"))
         }
@@ -141,13 +141,13 @@ struct EntrySorting {
     /// The entries of one device cannot be in both files.
     private mutating func findConflicts(in site: Part, among settled: Set<ElementName>, reasons: [ElementName: String])
     {
-        let old: [ElementName: [FileEntry]] = Dictionary(grouping: before.site.entries.all, by: \.name)
-        let new: [ElementName: [FileEntry]] = Dictionary(grouping: site.entries.all, by: \.name)
+        let old = Dictionary(grouping: before.site.entries.all, by: \.name)
+        let new = Dictionary(grouping: site.entries.all, by: \.name)
         conflicts.text = site.text.text
         conflicts.faults = site.entries.all.compactMap { entry in
-            let earlier: [FileEntry] = old[entry.name] ?? []
+            let earlier = old[entry.name] ?? []
             guard settled.contains(entry.name), new[entry.name]?.count ?? 0 > earlier.count,
-                let need: ElementName = entry.needs.first(where: { reasons[$0] != nil }),
+                let need = entry.needs.first(where: { reasons[$0] != nil }),
                 !earlier.contains(where: { $0.needs.contains(need) })
             else { return nil }
             return Diagnostic(
@@ -157,20 +157,20 @@ struct EntrySorting {
     }
 
     private static func copy(_ entry: FileEntry, at position: Int, of part: Part) -> ConfigurationText.Table {
-        var table: ConfigurationText.Table = part.text.copy(at: position)
-        if let broker: String = entry.broker { table.set("broker", to: TOMLText.quoted(broker)) }
+        var table = part.text.copy(at: position)
+        if let broker = entry.broker { table.set("broker", to: TOMLText.quoted(broker)) }
         return table
     }
 
     /// An alarm without `notify` uses the other file's notifiers only while its own file has none. The one text hides
     /// that, so a new alarm and a new notifier are connected as they would be on a single board.
     private mutating func completeNotifiers(_ board: inout Part, _ site: inout Part, ofPeers: [String]) {
-        let known: Set<ElementName> = before.board.entries.names.union(before.site.entries.names)
+        let known = before.board.entries.names.union(before.site.entries.names)
         func complete(_ part: inout Part, from old: Part, beside others: [String]) {
-            let hadNoNotifier: Bool = old.entries.defaultNotifiers.isEmpty
+            let hadNoNotifier = old.entries.defaultNotifiers.isEmpty
             for (entry, position) in part.tables {
-                guard let own: [String] = entry.defaultNotifiers, !own.isEmpty else { continue }
-                let added: [String] = others.filter {
+                guard let own = entry.defaultNotifiers, !own.isEmpty else { continue }
+                let added = others.filter {
                     !own.contains($0)
                         && (hadNoNotifier || !known.contains(entry.name) || !known.contains(ElementName("notify", $0)))
                 }
@@ -193,7 +193,7 @@ struct EntrySorting {
     private mutating func nameFiles(in site: inout Part) {
         for (entry, position) in site.tables {
             for (key, file) in entry.files.sorted(by: <) {
-                let known: String? = name(of: file)
+                let known = name(of: file)
                 guard known == nil || site.text.tables[position].text.contains(file) else { continue }
                 site.text.tables[position].set(key, to: TOMLText.quoted(known ?? attachments.add(file)))
             }
@@ -202,7 +202,7 @@ struct EntrySorting {
 
     /// `nil` for a file outside the folder of `covey.toml`.
     private func name(of file: String) -> String? {
-        let folder: String = Paths.folder(of: path) + "/"
+        let folder = Paths.folder(of: path) + "/"
         return file.hasPrefix(folder) ? String(file.dropFirst(folder.count)) : nil
     }
 }

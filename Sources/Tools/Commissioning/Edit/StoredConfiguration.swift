@@ -34,9 +34,9 @@ package struct StoredConfiguration {
 
     /// Throws instead of changing a character, or of cutting the text off.
     package static func text(at path: String) throws -> String {
-        let limit: Int = 8 << 20
+        let limit = 8 << 20
         do {
-            let bytes: [UInt8] = try File.read(path, limit: limit)
+            let bytes = try File.read(path, limit: limit)
             if bytes.count < limit { return try SavedText.decode(bytes, of: path) }
         } catch {
             throw Failure(.usage, "\(error)")

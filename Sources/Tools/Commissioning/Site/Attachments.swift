@@ -20,10 +20,10 @@ package struct Attachments {
 
     /// Returns the name of a file in the site file.
     mutating func add(_ path: String) -> String {
-        if let known: String = sources.first(where: { $0.value == path })?.key { return known }
+        if let known = sources.first(where: { $0.value == path })?.key { return known }
         let base = String(path.split(separator: "/").last ?? "")
-        var name: String = base
-        var number: Int = 1
+        var name = base
+        var number = 1
         while !isFree(name, for: path) {
             number += 1
             name = "\(number)-\(base)"

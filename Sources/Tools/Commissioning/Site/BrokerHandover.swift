@@ -22,17 +22,17 @@ struct BrokerHandover {
     ///   - text: The text of `local`.
     ///   - port: The port of the site's brokers; `nil` if it has none.
     init?(local: GatewayConfiguration, text: ConfigurationText, port: Int?, siteDevices: [DeviceConfiguration]) {
-        let positions: [Int] = text.positions(of: "device")
+        let positions = text.positions(of: "device")
         guard let port, local.site?.address == nil, text.positions(of: "broker").count == local.brokers.count,
             positions.count == local.devices.count,
             let own = local.brokers.first(where: { $0.address.isLoopback && $0.address.port == port })
         else { return nil }
         broker = own.name
-        let atSite: [MQTTSource] = siteDevices.compactMap(\.mqtt).filter { $0.broker == SiteConfiguration.brokerName }
+        let atSite = siteDevices.compactMap(\.mqtt).filter { $0.broker == SiteConfiguration.brokerName }
         for (index, device) in local.devices.enumerated() {
-            guard let source: MQTTSource = device.mqtt, source.broker == broker else { continue }
-            let readers: [MQTTSource] = atSite.filter { source.onlyDescribes || !$0.onlyDescribes }
-            let read: Set<String> = Set(readers.flatMap(\.subscriptions))
+            guard let source = device.mqtt, source.broker == broker else { continue }
+            let readers = atSite.filter { source.onlyDescribes || !$0.onlyDescribes }
+            let read = Set(readers.flatMap(\.subscriptions))
             guard read.isSuperset(of: source.subscriptions) else {
                 missing.append(index)
                 continue
@@ -49,7 +49,7 @@ struct BrokerHandover {
     private static func isProvided(
         _ device: DeviceConfiguration, _ table: ConfigurationText.Table, by siteDevices: [DeviceConfiguration]
     ) -> Bool {
-        var moved: ConfigurationText.Table = table
+        var moved = table
         moved.set("broker", to: TOMLText.quoted(SiteConfiguration.brokerName))
         let file = SettingsFile(bytes: Array(moved.text.utf8), path: "/site.toml")
         let twin = FileEntries(file, beside: [ElementName("broker", SiteConfiguration.brokerName)]).devices.first

@@ -38,11 +38,11 @@ package struct EntryMove {
         if let faults = ConfigurationErrors(path: path, missing: configuration.missingNames) {
             throw Failure(.usage, faults.lines.joined(separator: "; "))
         }
-        let entries: [FileEntry] = FileEntries(file, beside: site.sharedNames).all
-        let handover: BrokerHandover? = BrokerHandover(
+        let entries = FileEntries(file, beside: site.sharedNames).all
+        let handover = BrokerHandover(
             local: configuration, text: original, port: site.site?.address?.port, siteDevices: site.devices)
         replacedBroker = handover?.broker
-        if let id: String = handover?.conflicts.first {
+        if let id = handover?.conflicts.first {
             throw Failure(
                 .usage,
                 "nothing was changed: the site file reads the topics of device \(id) in \(path), but with another id or "
@@ -51,8 +51,8 @@ package struct EntryMove {
         let placement = EntryPlacement(
             entries, hasSiteBroker: site.site?.address != nil, replacedBroker: replacedBroker,
             obstacles: obstaclesOfLayout(among: entries))
-        let devices: [FileEntry] = entries.filter { $0.name.section == "device" }
-        let leaving: [FileEntry] = sort(
+        let devices = entries.filter { $0.name.section == "device" }
+        let leaving = sort(
             entries, by: placement, providedLines: handover?.provided.map { devices[$0].line } ?? [])
         self.siteText =
             leaving.isEmpty && replacedBroker == nil ? siteText : adding(leaving, to: ConfigurationText(siteText))
@@ -68,12 +68,12 @@ package struct EntryMove {
 
     /// Finds the entries that are no separate piece of text, such as inline tables.
     private func obstaclesOfLayout(among entries: [FileEntry]) -> [ElementName: String] {
-        let root: TOMLTable? = TOMLTable(Array(original.text.utf8))
+        let root = TOMLTable(Array(original.text.utf8))
         var obstacles: [ElementName: String] = [:]
         for entry in entries {
-            let section: String = entry.name.section
-            let whole: TOMLTable? = root?[section]?.item.tables.first { $0.position.line == entry.line }
-            let piece: TOMLTable? = original.position(ofHeaderAt: entry.line).flatMap {
+            let section = entry.name.section
+            let whole = root?[section]?.item.tables.first { $0.position.line == entry.line }
+            let piece = original.position(ofHeaderAt: entry.line).flatMap {
                 TOMLTable(Array(original.copy(at: $0).text.utf8))?[section]?.item.tables.first
             }
             if piece.map(Self.settings) ?? [] != whole.map(Self.settings) {
@@ -93,33 +93,33 @@ package struct EntryMove {
     private mutating func sort(_ entries: [FileEntry], by placement: EntryPlacement, providedLines: [Int])
         -> [FileEntry]
     {
-        var local: ConfigurationText = original
+        var local = original
         var leaving: [FileEntry] = []
-        let namesAtSite: Set<ElementName> = site.names
-        let leavesBroker: Bool = entries.contains { $0.name.section == "broker" && placement.reasons[$0.name] == nil }
+        let namesAtSite = site.names
+        let leavesBroker = entries.contains { $0.name.section == "broker" && placement.reasons[$0.name] == nil }
         for entry in entries {
             // Several entries may read different topics of one device.
-            let isAtOwnBroker: Bool = entry.name.section == "device" && entry.broker == replacedBroker ?? ""
-            let isDuplicate: Bool = !isAtOwnBroker && namesAtSite.contains(entry.name)
-            let isReplaced: Bool = entry.name == replacedBroker.map { ElementName("broker", $0) }
+            let isAtOwnBroker = entry.name.section == "device" && entry.broker == replacedBroker ?? ""
+            let isDuplicate = !isAtOwnBroker && namesAtSite.contains(entry.name)
+            let isReplaced = entry.name == replacedBroker.map { ElementName("broker", $0) }
             if isDuplicate, !isReplaced { duplicates.insert(entry.name) }
-            if let reason: String = placement.reasons[entry.name] {
+            if let reason = placement.reasons[entry.name] {
                 if !isDuplicate, staying.allSatisfy({ $0.name != entry.name }) { staying.append((entry.name, reason)) }
-                if let broker: String = entry.broker, broker == replacedBroker || leavesBroker,
-                    let position: Int = original.position(ofHeaderAt: entry.line)
+                if let broker = entry.broker, broker == replacedBroker || leavesBroker,
+                    let position = original.position(ofHeaderAt: entry.line)
                 {
                     local.tables[position].set("broker", to: nameInSite(of: broker))
                 }
                 continue
             }
-            let isDropped: Bool = isReplaced || isDuplicate || providedLines.contains(entry.line)
+            let isDropped = isReplaced || isDuplicate || providedLines.contains(entry.line)
             if !isDropped {
                 leaving.append(entry)
                 Self.note(entry.name, in: &moved)
             } else if !isReplaced {
                 Self.note(entry.name, in: &removed)
             }
-            if let position: Int = original.position(ofHeaderAt: entry.line) {
+            if let position = original.position(ofHeaderAt: entry.line) {
                 local.remove(at: position, keepsComments: isDropped)
             }
         }
@@ -134,24 +134,24 @@ package struct EntryMove {
     // MARK: The site file
 
     private mutating func adding(_ entries: [FileEntry], to siteFile: ConfigurationText) -> String {
-        var file: ConfigurationText = siteFile
+        var file = siteFile
         // `broker` may be left out only while a file has one broker. The set-up's relays name the board's own.
-        let getsBroker: Bool = entries.contains { $0.name.section == "broker" }
+        let getsBroker = entries.contains { $0.name.section == "broker" }
         for entry in site.all {
-            guard let broker: String = entry.broker, getsBroker || broker == replacedBroker,
-                let position: Int = siteFile.position(ofHeaderAt: entry.line)
+            guard let broker = entry.broker, getsBroker || broker == replacedBroker,
+                let position = siteFile.position(ofHeaderAt: entry.line)
             else { continue }
             file.tables[position].set("broker", to: nameInSite(of: broker))
         }
         // The order matters among the entries of one device, and those of `covey.toml` have come first until now. But
         // the first entry of an id has the settings of the whole device.
-        let namesAtSite: Set<ElementName> = site.names
-        let firstDevice: Int? = file.positions(of: "device").first
+        let namesAtSite = site.names
+        let firstDevice = file.positions(of: "device").first
         var first: [ConfigurationText.Table] = []
         var last: [ConfigurationText.Table] = []
         for entry in entries {
-            guard let table: ConfigurationText.Table = table(of: entry) else { continue }
-            let goesFirst: Bool =
+            guard let table = table(of: entry) else { continue }
+            let goesFirst =
                 firstDevice != nil && entry.name.section == "device" && !namesAtSite.contains(entry.name)
             if goesFirst { first.append(table) } else { last.append(table) }
         }
@@ -162,10 +162,10 @@ package struct EntryMove {
 
     /// Returns an entry of `covey.toml` in the form that it needs in the site file.
     private mutating func table(of entry: FileEntry) -> ConfigurationText.Table? {
-        guard var table: ConfigurationText.Table = original.position(ofHeaderAt: entry.line).map(original.copy) else {
+        guard var table = original.position(ofHeaderAt: entry.line).map(original.copy) else {
             return nil
         }
-        if let broker: String = entry.broker {
+        if let broker = entry.broker {
             table.set("broker", to: nameInSite(of: broker))
         }
         for (key, path) in entry.files.sorted(by: <) { table.set(key, to: TOMLText.quoted(attachments.add(path))) }
@@ -183,20 +183,20 @@ package struct EntryMove {
 
     /// The notifiers of an alarm without `notify` depend on the files. It keeps those that it has had, if any.
     private mutating func keepNotifiers(of before: [FileEntry], ofBoard: [String]) {
-        let ofSite: [String] = site.defaultNotifiers
+        let ofSite = site.defaultNotifiers
         func entries(_ text: String, beside other: String) -> FileEntries {
             FileEntries(Self.settingsFile(text), beside: FileEntries(Self.settingsFile(other)).sharedNames)
         }
         let after = (site: entries(siteText, beside: localText), local: entries(localText, beside: siteText))
         func keep(in text: String, _ own: FileEntries, beside other: FileEntries) -> String {
             let unchanged = ConfigurationText(text)
-            var file: ConfigurationText = unchanged
+            var file = unchanged
             for entry in own.all {
-                guard let present: [String] = entry.defaultNotifiers,
-                    let had: [String] = before.first(where: { $0.name == entry.name })?.defaultNotifiers,
-                    let position: Int = unchanged.position(ofHeaderAt: entry.line)
+                guard let present = entry.defaultNotifiers,
+                    let had = before.first(where: { $0.name == entry.name })?.defaultNotifiers,
+                    let position = unchanged.position(ofHeaderAt: entry.line)
                 else { continue }
-                let earlier: [String] = had.isEmpty ? site.names.contains(entry.name) ? ofBoard : ofSite : had
+                let earlier = had.isEmpty ? site.names.contains(entry.name) ? ofBoard : ofSite : had
                 guard !earlier.isEmpty, earlier != (present.isEmpty ? other.defaultNotifiers : present) else {
                     continue
                 }

@@ -67,18 +67,18 @@ package struct SiteBoard {
     package mutating func makeSiteFile(from stored: String?, address: String?) throws -> String {
         var own = ConfigurationText(kept)
         var site = ConfigurationText(stored ?? "")
-        let position: Int? = own.positions(of: "site").first
+        let position = own.positions(of: "site").first
         if site.positions(of: "site").isEmpty {
             site.insert([position.map(own.copy) ?? ConfigurationText("[site]").tables[1]], before: nil)
         }
         if let position { own.remove(at: position, keepsComments: false) }
         guard position != nil || configuration.site == nil, !site.tables[0].has("site"),
-            let table: Int = site.positions(of: "site").first
+            let table = site.positions(of: "site").first
         else { throw Failure(.usage, "nothing was changed: write `site` as a table [site], with sudo covey edit") }
         if !site.tables[table].has("name") { site.tables[table].set("name", to: TOMLText.quoted(name)) }
         if let address {
             site.tables[table].set("address", to: TOMLText.quoted(address))
-            if let port: Int = ownBrokerPort, port != LocalBroker.port { site.tables[table].set("port", to: "\(port)") }
+            if let port = ownBrokerPort, port != LocalBroker.port { site.tables[table].set("port", to: "\(port)") }
         }
         // The name of the host may change, and the site has it now.
         kept =
@@ -116,17 +116,17 @@ package struct SiteBoard {
                 local: configuration, text: text, port: site.site?.address?.port, siteDevices: site.devices)
         else { return false }
         let hasOnlyInstalledDevice = configuration.devices.filter { $0.mqtt != nil } == file.installed?.devices
-        let losesSeries: Bool = handover.missing.contains { configuration.devices[$0].mqtt?.onlyDescribes != true }
+        let losesSeries = handover.missing.contains { configuration.devices[$0].mqtt?.onlyDescribes != true }
         guard hasOnlyInstalledDevice || !losesSeries && handover.conflicts.isEmpty else {
             throw Failure(.usage, "the site provides this board's broker, but not all of its devices")
         }
-        let brokers: [Int] = zip(text.positions(of: "broker"), configuration.brokers)
+        let brokers = zip(text.positions(of: "broker"), configuration.brokers)
             .filter { $1.name == handover.broker }.map(\.0)
-        let devices: [Int] = text.positions(of: "device")
+        let devices = text.positions(of: "device")
         for position in brokers + (handover.provided + handover.missing).map({ devices[$0] }) {
             text.remove(at: position, keepsComments: true)
         }
-        guard let rest: GatewayConfiguration = try? Self.load(text.text, path) else {
+        guard let rest = try? Self.load(text.text, path) else {
             throw Failure(.usage, "the site provides this board's broker, which other entries of \(path) need")
         }
         kept = text.text

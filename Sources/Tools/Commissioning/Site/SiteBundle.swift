@@ -35,7 +35,7 @@ package struct SiteBundle {
         func place(of name: String) -> String { places[name] ?? Paths.absolute(name, in: Paths.folder(of: path)) }
         configuration = try local.merging(file, files: .fault) { name in
             guard !generated.contains(name) else { return name }
-            let found: String = place(of: name)
+            let found = place(of: name)
             if known.contains(name), access(found, F_OK) != 0, errno == ENOENT { return Paths.keptAttachment }
             // A missing file gets its fault from the check of the key.
             if Paths.readability(of: found) == nil { files[name] = read(found) }

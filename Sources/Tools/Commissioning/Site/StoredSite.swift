@@ -45,7 +45,7 @@ package struct StoredSite {
     /// Remembers from which paths the site has got these files. Both are by their names in the site file.
     package func record(_ files: [String: [UInt8]], from paths: [String: String]) throws {
         var shared = SharedFiles(beside: local)
-        let before: String = shared.text
+        let before = shared.text
         for (name, path) in paths { if let contents = files[name] { shared.record(contents, from: path, as: name) } }
         if shared.text != before { try SetupFile(path: shared.path).write(secret: shared.text) }
     }
@@ -59,12 +59,12 @@ package struct StoredSite {
     package func check(_ text: [UInt8], files: [String: [UInt8]], path: String, notifiersOfPeers: [String] = [])
         throws(ConfigurationErrors) -> GatewayConfiguration
     {
-        let checked: Result<GatewayConfiguration, ConfigurationErrors> = SiteStore.open(of: local) { store in
+        let checked = SiteStore.open(of: local) { store in
             store.makeVersion(nextHeader(in: store), text: text, files: files, path: path, local: local).checked
         }
-        let merged: GatewayConfiguration = try checked.get()
+        let merged = try checked.get()
         if let faults = ConfigurationErrors(path: path, notes: merged.siteNotes) { throw faults }
-        let known: [String] = SiteStore.resolution(of: local).configuration.missingSiteNames.map(\.name)
+        let known = SiteStore.resolution(of: local).configuration.missingSiteNames.map(\.name)
         if let faults = ConfigurationErrors(
             path: path, missing: merged.siteFaults(notifiersOfPeers: known + notifiersOfPeers))
         {
@@ -87,7 +87,7 @@ package struct StoredSite {
     private func add(_ text: [UInt8], files: [String: [UInt8]], path: String, isHeld: Bool = false, to store: SiteStore)
         throws -> SiteVersion.Key
     {
-        let header: SiteVersion.Header = nextHeader(in: store)
+        let header = nextHeader(in: store)
         let (version, checked) = store.makeVersion(header, text: text, files: files, path: path, local: local)
         if case .failure(let faults) = checked {
             throw Failure(.unhealthy, "nothing was changed: " + faults.lines.joined(separator: "; "))

@@ -37,7 +37,7 @@ extension AlarmEvidence {
     /// - Parameter heardUntil: A deafness since then still lasts, and is added.
     func report(by rule: AlarmRule, _ values: CurrentValues, heardUntil: Duration, now: Duration) -> EvidenceReport {
         // A peer would take a retained value for a live one.
-        let isRetained: Bool = if case .retained = stored { true } else { false }
+        let isRetained = if case .retained = stored { true } else { false }
         return EvidenceReport(
             source: source, heardAt: heardAt, hasReading: hasReading && !isRetained,
             value: compared(by: rule, values)?.number, holdStart: hold.start,
@@ -58,7 +58,7 @@ extension AlarmEvidence {
         if let last: Duration = [hasReading ? heardAt : nil, other.hasReading ? other.heardAt : nil].compactMap(\.self)
             .max()
         {
-            let own: Duration = deafTime(since: heardUntil, now: now) + max(heardAt - last, .zero)
+            let own = deafTime(since: heardUntil, now: now) + max(heardAt - last, .zero)
             deafTime = min(own, other.deafTime + max(other.heardAt - last, .zero), max(now - last, .zero))
         }
         guard other.hasReading else {
@@ -66,7 +66,7 @@ extension AlarmEvidence {
             return
         }
         // A gateway that was away counts that gap, as it has missed the readings within the limits.
-        var theirStart: Duration? = other.holdStart
+        var theirStart = other.holdStart
         if let start = theirStart, let withinLimitsAt, start < withinLimitsAt { theirStart = hold.start }
         if !hasReading || other.heardAt > heardAt + CurrentValues.tolerance {
             hasReading = true
@@ -74,8 +74,8 @@ extension AlarmEvidence {
             comparesValue = other.value != nil
             if rule.window != nil {
                 result = other.value.map { Compared(number: $0, time: heardAt) }
-            } else if let number: Double = other.value, lacksReading(at: heardAt, values) {
-                let value: Value = rule.state.flatMap { states.value(inState: $0, number == 1) } ?? .number(number)
+            } else if let number = other.value, lacksReading(at: heardAt, values) {
+                let value = rule.state.flatMap { states.value(inState: $0, number == 1) } ?? .number(number)
                 values.observeLate(Observation(source: source, value: value, time: heardAt, origin: .peer))
             }
             becomeLive(at: heardAt)
@@ -89,7 +89,7 @@ extension AlarmEvidence {
 
     /// A peer does not send its table with each report, and its last readings may have been lost.
     private func lacksReading(at time: Duration, _ values: CurrentValues) -> Bool {
-        guard let last: Observation = values.lastValue(of: source) else { return true }
+        guard let last = values.lastValue(of: source) else { return true }
         return last.time + CurrentValues.tolerance < time || last.origin == .ring && !last.hasKnownAge
     }
 }

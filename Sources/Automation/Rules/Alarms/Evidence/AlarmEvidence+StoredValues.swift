@@ -9,10 +9,10 @@ extension AlarmEvidence {
     func isRingOutdated(for rule: AlarmRule, _ values: CurrentValues) -> Bool {
         if isLive, hold.start == nil, !isValueUnstored { return false }
         guard rule.window == nil, rule.hasThreshold, hasReading || stored != nil,
-            let ringValue: Double = number(of: values.lastValue(of: source)?.value, by: rule)
+            let ringValue = number(of: values.lastValue(of: source)?.value, by: rule)
         else { return false }
         if case .inRing = stored, ringOutdatedAt != nil { return true }
-        let isHoldRunning: Bool = hold.start != nil && !hasValueEnded
+        let isHoldRunning = hold.start != nil && !hasValueEnded
         return rule.isViolated(by: ringValue, isActive: false) != isHoldRunning
     }
 
@@ -26,7 +26,7 @@ extension AlarmEvidence {
         case .inRing, nil: break
         }
         // The sensor has sent after the silence was saved.
-        if let savedAt: UnixTime = silenceSavedAt, newest.hasKnownAge,
+        if let savedAt = silenceSavedAt, newest.hasKnownAge,
             newest.time > step.timestamp.sinceBoot(at: savedAt)
         {
             heardAt = step.now
@@ -35,7 +35,7 @@ extension AlarmEvidence {
         if stored == nil { catchesUpUntil = earliest }
         source = newest.source
         stored = .inRing(hasKnownAge: newest.hasKnownAge)
-        guard let number: Double = number(of: newest.unendedValue, by: rule) else {
+        guard let number = number(of: newest.unendedValue, by: rule) else {
             return loseValue(at: max(step.now, heardAt), by: rule)
         }
         guard rule.window == nil else { return }
@@ -48,7 +48,7 @@ extension AlarmEvidence {
     /// is unknown, so it changes nothing once there is a later reading.
     mutating func noteRetained(_ retained: Value, by rule: AlarmRule, _ step: Step) {
         guard case .inRing = stored, rule.window == nil, hold.start != nil,
-            let number: Double = number(of: retained, by: rule),
+            let number = number(of: retained, by: rule),
             !rule.isViolated(by: number, isActive: false)
         else { return }
         ringOutdatedAt = step.timestamp.wall
@@ -58,7 +58,7 @@ extension AlarmEvidence {
 
     /// Gets a retained value that differs from the newest reading. It can start a hold, but stops none.
     mutating func observeRetained(_ retained: Observation, by rule: AlarmRule, _ step: Step) {
-        guard rule.window == nil, hold.start == nil, let number: Double = number(of: retained.value, by: rule),
+        guard rule.window == nil, hold.start == nil, let number = number(of: retained.value, by: rule),
             rule.isViolated(by: number, isActive: false)
         else { return }
         stored = .retained
@@ -73,7 +73,7 @@ extension AlarmEvidence {
     mutating func observeHistory(
         _ reading: Observation, _ change: ValueChange, by rule: AlarmRule, _ values: CurrentValues, _ step: Step
     ) {
-        guard rule.window == nil, let number: Double = number(of: reading.unendedValue, by: rule),
+        guard rule.window == nil, let number = number(of: reading.unendedValue, by: rule),
             change.last?.time == reading.time, !comparesValue || change.previous?.time != reading.time
         else { return }
         if case .retained = stored, reading.time <= values.contradictions[source]?.time ?? .zero { return }
@@ -100,8 +100,8 @@ extension AlarmEvidence {
 
     /// Replaces the window by one with the stored readings, and adds a live reading that is later than these.
     mutating func adopt(_ refill: HistoryRequest.Refill, by rule: AlarmRule, _ values: CurrentValues, _ step: Step) {
-        guard let last: Duration = refill.lastReadingAt else { return }
-        var refill: HistoryRequest.Refill = refill
+        guard let last = refill.lastReadingAt else { return }
+        var refill = refill
         if window != nil, heardAt > last + CurrentValues.tolerance {
             refill.add(number(of: values.lastValue(of: source)?.value, by: rule), at: heardAt)
         }
@@ -112,7 +112,7 @@ extension AlarmEvidence {
         followCorrections(step)
         if !hasReading { stored = .inRing(hasKnownAge: true) }
         // A result changes only with a reading, and not because earlier readings have left the window.
-        guard isLive || savedHold != nil, let number: Double = refill.window.result else { return }
+        guard isLive || savedHold != nil, let number = refill.window.result else { return }
         result = Compared(number: number, time: hasReading ? heardAt : last)
         adopt(number, measuredAt: step.now, by: rule, step)
     }

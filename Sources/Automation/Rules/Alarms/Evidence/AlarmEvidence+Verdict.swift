@@ -22,14 +22,14 @@ extension AlarmEvidence {
         // A silence that is known does not end because this gateway cannot confirm it.
         let end = announced == .silent ? time : min(time, heardUntil) - deafTime
         if let silence = rule.silence, end - lastSignOfLife > silence { return .silent }
-        let mayChange: Bool =
+        let mayChange =
             switch announced {
             case .normal: true
             case .beyondLimit: !rule.lacksLimit && (isLive || mayEndByHistory(rule, at: time))
             case .silent: isLive
             }
         guard mayChange else { return announced }
-        guard let number: Double = compared(by: rule, values)?.number else {
+        guard let number = compared(by: rule, values)?.number else {
             return announced == .beyondLimit && rule.hasThreshold ? .beyondLimit : .normal
         }
         if wasBeyondLimit, rule.isViolated(by: number, isActive: true) { return .beyondLimit }
@@ -65,15 +65,15 @@ extension AlarmEvidence {
     /// Returns the time from the first sign of an alarm in this state until it was due.
     func onset(of state: AlarmState, by rule: AlarmRule) -> ClosedRange<Duration> {
         if state == .silent { return lastSignOfLife...lastSignOfLife + (rule.silence ?? .zero) }
-        let start: Duration = hold.start ?? heardAt
+        let start = hold.start ?? heardAt
         return start...start + rule.hold
     }
 
     /// Returns a phrase such as `is 1.5 °C, below 2`. For a stored value it adds the age.
     func detail(of value: Compared?, _ rule: AlarmRule, isBeyond: Bool, now: Duration) -> String {
-        let unit: String? = rule.unit(ofSeriesIn: source.series.unit)
-        let word: String? = value?.value.flatMap { rule.word(for: $0, states: states) }
-        let text: String = rule.detail(of: value.map { ($0.number, unit) }, word: word, isBeyond: isBeyond)
+        let unit = rule.unit(ofSeriesIn: source.series.unit)
+        let word = value?.value.flatMap { rule.word(for: $0, states: states) }
+        let text = rule.detail(of: value.map { ($0.number, unit) }, word: word, isBeyond: isBeyond)
         guard let value else { return text }
         switch stored {
         case nil: return text
@@ -91,7 +91,7 @@ extension AlarmEvidence {
             case .inRing, .history, nil: value.time
             }
         // Receivers get the series' own number, whichever state the rule names.
-        let number: Double = value.value?.number(comparedWith: []) ?? value.number
+        let number = value.value?.number(comparedWith: []) ?? value.number
         return AlarmChange.Measurement(value: number, unit: rule.unit(ofSeriesIn: source.series.unit), time: time)
     }
 

@@ -114,7 +114,7 @@ struct AlarmEvidence: Sendable {
     mutating func resume(_ timers: SavedTimers.Entries, by rule: AlarmRule) {
         savedHold = timers.hold
         ringOutdatedAt = timers.outdatedValue?.savedAt
-        guard let saved: SavedTimer = timers.silence, let length: Duration = rule.silence else { return }
+        guard let saved = timers.silence, let length = rule.silence else { return }
         heardAt -= max(min(saved.elapsed, length - RuleTiming.catchUpTime), .zero)
         silenceSavedAt = saved.savedAt
     }
@@ -140,7 +140,7 @@ struct AlarmEvidence: Sendable {
     /// - Parameter value: A value of the table.
     private func compared(_ value: Observation?, by rule: AlarmRule) -> Compared? {
         guard rule.window == nil else { return result }
-        guard comparesValue, let value, let number: Double = number(of: value.comparedValue, by: rule) else {
+        guard comparesValue, let value, let number = number(of: value.comparedValue, by: rule) else {
             return nil
         }
         return Compared(number: number, time: value.time, value: value.comparedValue)
@@ -190,12 +190,12 @@ struct AlarmEvidence: Sendable {
         // Only the peer's state tells whether anybody has listened between its reading and the start of this gateway.
         deafTime = max(beforeWatch, .zero)
         wasLastReadingLive = step.now - reading.time <= RuleTiming.liveReadingAge
-        let number: Double? = self.number(of: reading.unendedValue, by: rule)
+        let number = self.number(of: reading.unendedValue, by: rule)
         // A stored value in a window stays a stored one until the window has a usable reading.
         if number != nil { becomeLive(at: heardAt) } else { loseValue(at: heardAt, by: rule) }
-        let previous: Compared? = mayBeMissed ? compared(change.previous, by: rule) : nil
+        let previous = mayBeMissed ? compared(change.previous, by: rule) : nil
         guard rule.window != nil else {
-            guard number != nil, let last: Double = self.number(of: change.last?.comparedValue, by: rule) else {
+            guard number != nil, let last = self.number(of: change.last?.comparedValue, by: rule) else {
                 return
             }
             return compare(last, at: heardAt, by: rule, replacing: previous.map { ($0, earlier) }, step)
@@ -204,7 +204,7 @@ struct AlarmEvidence: Sendable {
         window?.add(number, at: heardAt)
         if rule.aggregate.followsTime {
             advance(to: heardAt, by: rule, step)
-        } else if number != nil, let new: Double = window?.result {
+        } else if number != nil, let new = window?.result {
             compare(new, at: heardAt, by: rule, replacing: previous.map { ($0, earlier) }, step)
             result = Compared(number: new, time: heardAt)
         }
@@ -215,10 +215,10 @@ struct AlarmEvidence: Sendable {
     mutating func confirm(
         _ current: Observation, after previous: Observation?, by rule: AlarmRule, mayBeMissed: Bool, _ step: Step
     ) {
-        guard let number: Double = number(of: current.comparedValue, by: rule) else { return }
-        let time: Duration = max(current.time, heardAt)
-        let previous: Compared? = compared(previous, by: rule)
-        let isKnown: Bool = isLive && number == previous?.number
+        guard let number = number(of: current.comparedValue, by: rule) else { return }
+        let time = max(current.time, heardAt)
+        let previous = compared(previous, by: rule)
+        let isKnown = isLive && number == previous?.number
         if !hasReading { source = current.source }
         isValueUnstored = current.actual != nil
         hasReading = true
@@ -250,7 +250,7 @@ struct AlarmEvidence: Sendable {
             beginHold(at: time, measuredAt: time, by: rule, step)
             hold.confirm(at: time)
         } else {
-            if let previous, let since: Duration = hold.start, time - since >= rule.hold, wasLiveViolation {
+            if let previous, let since = hold.start, time - since >= rule.hold, wasLiveViolation {
                 missed = Missed(
                     detail: detail(of: previous.value, rule, isBeyond: true, now: step.now),
                     measurement: measurement(of: previous.value, rule), since: since, heardAt: previous.heardAt,
@@ -266,9 +266,9 @@ struct AlarmEvidence: Sendable {
     /// Starts the hold unless it runs, and continues that of the last process. The time in which this process has not
     /// watched the value is a gap. With `when` or a schedule it never counts, as the alarm may not have been armed.
     mutating func beginHold(at time: Duration, measuredAt: Duration, by rule: AlarmRule, _ step: Step) {
-        var start: Duration = time
-        var onset: Duration = measuredAt
-        if let saved: SavedTimer = savedHold.take() {
+        var start = time
+        var onset = measuredAt
+        if let saved = savedHold.take() {
             start -= saved.elapsed
             if step.timestamp.isTrusted {
                 onset = min(onset, step.timestamp.sinceBoot(at: saved.savedAt) - saved.elapsed)

@@ -36,7 +36,7 @@ struct AlarmWindow: Sendable {
                 timed?.addEdits(among: corrections, bootTime: bootTime)
             }
             timed?.add(number, at: time)
-        } else if let number, let length: Duration = rule.window {
+        } else if let number, let length = rule.window {
             result = counted.add(number, at: time, length: length, rule.aggregate).flatMap { $0.isFinite ? $0 : nil }
         }
     }

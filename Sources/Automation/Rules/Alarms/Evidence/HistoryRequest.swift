@@ -28,7 +28,7 @@ package struct HistoryRequest: Sendable {
         }
 
         mutating func skipDowntime(before time: Duration) {
-            guard let rest: ClosedRange<Duration> = downtime, rest.lowerBound < time else { return }
+            guard let rest = downtime, rest.lowerBound < time else { return }
             window.skip(rest.lowerBound...min(time, rest.upperBound))
             downtime = time < rest.upperBound ? time...rest.upperBound : nil
         }
@@ -69,7 +69,7 @@ package struct HistoryRequest: Sendable {
 
     /// Adds a reading of ``source`` whose time is trusted. The oldest comes first.
     package mutating func add(_ value: Value, quality: Quality, at wall: UnixTime) {
-        let time: Duration = timestamp.sinceBoot + .milliseconds(wall.rawValue &- timestamp.wall.rawValue)
+        let time = timestamp.sinceBoot + .milliseconds(wall.rawValue &- timestamp.wall.rawValue)
         // The time of such a reading is only that of its arrival.
         guard quality != .stale else { return }
         switch purpose {

@@ -20,7 +20,7 @@ struct HoldTimer: Sendable {
     /// Returns for how long the value is known to have been beyond its limit; `nil` if it is not.
     func elapsed(at time: Duration) -> Duration? {
         guard let start else { return nil }
-        let knownUntil: Duration = gap.map { max($0.since, start) } ?? time
+        let knownUntil = gap.map { max($0.since, start) } ?? time
         return min(time, knownUntil) - start
     }
 
@@ -58,7 +58,7 @@ struct HoldTimer: Sendable {
         guard let gap, time >= gap.since || gap.cause == .outOfReach else { return }
         self.gap = nil
         guard let start else { return }
-        let length: Duration = max(time - max(start, gap.since), .zero)
+        let length = max(time - max(start, gap.since), .zero)
         self.start = start + length
         uncounted += length
     }

@@ -55,7 +55,7 @@ struct TimedWindow: Sendable {
         guard let value else { return last = last.map { ($0.value, position) } }
         let place = place(of: position)
         if aggregate == .starts, let last, last.value <= 0, value > 0 { steps[place].amount += 1 }
-        let credited: Int64 = stepOfDowntime.take() ?? steps[place].number
+        let credited = stepOfDowntime.take() ?? steps[place].number
         counter?.add(
             Levels.Level(value: value),
             at: CounterFilter.Place(time: Int64(position * 1000), window: credited < steps[0].number ? nil : credited))
@@ -67,14 +67,14 @@ struct TimedWindow: Sendable {
     /// Leaves out a time in which no gateway has listened, unless it is shorter than a step. The window is not whole
     /// while it includes that time.
     mutating func skip(_ downtime: ClosedRange<Duration>) {
-        let start: Double = downtime.lowerBound.inSeconds
-        let end: Double = downtime.upperBound.inSeconds
+        let start = downtime.lowerBound.inSeconds
+        let end = downtime.upperBound.inSeconds
         guard end - start > stepLength else { return }
         advance(to: start)
         stepOfDowntime = steps.last?.number
         position = max(position, end)
         // An average needs only half of its window, and that may be the time before.
-        let watchedTime: Double = aggregate == .average ? max(start - max(since, end - length), 0) : 0
+        let watchedTime = aggregate == .average ? max(start - max(since, end - length), 0) : 0
         since = end - watchedTime
     }
 

@@ -22,7 +22,7 @@ struct RelayAnswers: Sendable {
         let wasUnknown = exchange(&isUnknownToPeer, with: state.reported == nil)
         guard let isOn = state.reported else { return expect(now: now) }
         // The report of a relay that nobody addresses may be from before a silent failure.
-        let isWatchedByPeer: Bool = state.wanted != nil || isPolled
+        let isWatchedByPeer = state.wanted != nil || isPolled
         if wasUnknown || isWatchedByPeer && state.obstacle == nil { add(isOn: isOn, now: now) }
     }
 

@@ -74,7 +74,7 @@ struct RelayKnowledge: Sendable {
 
     /// - Parameter last: The state that the fact set has of the relay.
     init(_ relay: Relay, last: RelayState?, now: Duration) {
-        let lastLevel: Bool? = last?.reported ?? last?.wanted
+        let lastLevel = last?.reported ?? last?.wanted
         self.relay = relay
         wasOn = lastLevel == true
         run = lastLevel == false ? .none : .mayBeOn
@@ -244,7 +244,7 @@ struct RelayKnowledge: Sendable {
     /// Records that the relay owes a new report, so that the last one confirms nothing any more.
     mutating func expectReport(now: Duration) {
         answers.expect(now: now)
-        if let isOn: Bool = reportedLevel { report = .outdated(isOn: isOn) }
+        if let isOn = reportedLevel { report = .outdated(isOn: isOn) }
     }
 
     // MARK: Steps
@@ -252,7 +252,7 @@ struct RelayKnowledge: Sendable {
     /// Checks whether the process was suspended. Call it before all news of the relay. During a suspension, a peer or
     /// the dead man's timer may have switched the relay, and its report may still wait in a socket.
     mutating func noticeSuspension(now: Duration) {
-        let hasResumed: Bool = suspensions.step(now: now) != nil
+        let hasResumed = suspensions.step(now: now) != nil
         guard hasResumed, relay.isShared || relay.protections.deadManTimer != nil else { return }
         if relay.isShared { catchesUpUntil = now + RuleTiming.suspension }
         markLevelUnknown(now: now)
@@ -266,7 +266,7 @@ struct RelayKnowledge: Sendable {
         // Only the gateway that polls a relay gets its reports.
         if relay.isPolled { level = nil }
         if level != nil { watchedAt = step.now }
-        if let shown: Bool = states.undisputedLevel { adoptLevelOfPeer(shown, step) }
+        if let shown = states.undisputedLevel { adoptLevelOfPeer(shown, step) }
         wasOn = level ?? states.undisputedLevel ?? wasOn
         if states.contains(where: { $0.reported != nil }) { position.leaveToPeer(now: step.now) }
         if states.count == 1 {
@@ -302,10 +302,10 @@ struct RelayKnowledge: Sendable {
 
     /// Keeps the record of the last start or stop true, so that a successor can go on with the minimum times.
     private mutating func updateRecords(_ step: inout Step) {
-        let starts: [FactSet.Entry] = step.records(.started, of: relay).map(\.entry)
-        let stops: [FactSet.Entry] = step.records(.stopped, of: relay).map(\.entry)
+        let starts = step.records(.started, of: relay).map(\.entry)
+        let stops = step.records(.stopped, of: relay).map(\.entry)
         guard relay.protections.needsTimes else { return step.remove(starts + stops) }
-        let wasOnAtPeer: Bool = !starts.isEmpty && (level == false || !mayBeOn)
+        let wasOnAtPeer = !starts.isEmpty && (level == false || !mayBeOn)
         if wasOnAtPeer { lastOnAt = step.now }
         switch level {
         case nil: if !starts.isEmpty { mayBeOn = true }
@@ -314,8 +314,8 @@ struct RelayKnowledge: Sendable {
             step.remove(stops)
             step.addRecord(.started, of: relay)
         case false?:
-            let time: Duration = timeOff(step)
-            let isRecordTooLong: Bool = recordedTimeOff(step).map { $0 > time + Self.recordTolerance } == true
+            let time = timeOff(step)
+            let isRecordTooLong = recordedTimeOff(step).map { $0 > time + Self.recordTolerance } == true
             if stops.count == 1, starts.isEmpty, !isRecordTooLong { return }
             step.remove(starts)
             step.addRecord(.stopped, of: relay, delay: time)

@@ -19,7 +19,7 @@ final class PageAddress: Sendable {
 
     /// - Parameter entries: Those of the bucket, the oldest first.
     func update(from entries: [(key: String, text: String)], isOpen: Bool) {
-        let host: String? = entries.compactMap { Self.host(in: $0.text) }.last
+        let host = entries.compactMap { Self.host(in: $0.text) }.last
         state.withLock { $0 = State(isOpen: isOpen, host: host) }
     }
 
@@ -31,12 +31,12 @@ final class PageAddress: Sendable {
 extension GatewayContext {
     /// It ends with a slash; `nil` while the web UI is closed, or its address is unknown.
     var pageURL: String? {
-        let page: PageAddress.State = pageAddress.state.withLock { $0 }
+        let page = pageAddress.state.withLock { $0 }
         guard page.isOpen else { return nil }
-        let configuration: GatewayConfiguration = configuration
-        let listen: String = configuration.api.webListen.host
-        let bound: String? = ["0.0.0.0", "::"].contains(listen) ? nil : listen
-        let host: String? = configuration.site?.address?.host ?? page.host ?? bound ?? FoundInterface.main?.host
+        let configuration = configuration
+        let listen = configuration.api.webListen.host
+        let bound = ["0.0.0.0", "::"].contains(listen) ? nil : listen
+        let host = configuration.site?.address?.host ?? page.host ?? bound ?? FoundInterface.main?.host
         return configuration.site?.publicURL ?? host.map { "https://\($0):\(configuration.api.webListen.port)/" }
     }
 }

@@ -67,8 +67,8 @@ struct WebCredentials: Hashable, Sendable {
     func expiry(at now: UnixTime) -> Condition? {
         let end = UnixTime(certificate.validity.to * 1000)
         guard end.rawValue - now.rawValue < Self.noticeDays * Self.day else { return nil }
-        let remedy: String = "run sudo covey web --renew, sign the phones in again, and give any proxy the new one"
-        let verb: String = end < now ? "has expired" : "expires"
+        let remedy = "run sudo covey web --renew, sign the phones in again, and give any proxy the new one"
+        let verb = end < now ? "has expired" : "expires"
         return Condition(
             .certificateExpiring, "web UI",
             "the certificate of the web UI \(verb) on \(end.iso8601.prefix(10)); \(remedy)", remedy: remedy)

@@ -101,8 +101,8 @@ final class WebListener: Sendable {
     }
 
     func grants() async throws(APIError) -> Grants {
-        let entries: [(key: String, text: String)] = try await bucket.entries()
-        let grants: Grants = Self.grants(in: entries)
+        let entries = try await bucket.entries()
+        let grants = Self.grants(in: entries)
         page.update(from: entries, isOpen: !grants.credentials.isEmpty)
         return grants
     }

@@ -46,7 +46,7 @@ struct WebRoutes: Sendable {
         let renewal = parameters.text("renew")
         let name = parameters.text("phone")
         let mayControl = parameters.text("read_only") == nil
-        let isForSetup: Bool = parameters.text("setup") != nil
+        let isForSetup = parameters.text("setup") != nil
         try parameters.finish()
         let host = try pageHost(offered: offered)
         let phone = name.flatMap { PhoneToken(name: $0, mayControl: mayControl) }

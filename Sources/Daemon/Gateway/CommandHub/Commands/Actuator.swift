@@ -92,7 +92,7 @@ final class MQTTActuator: Actuator {
     }
 
     func send(_ order: TimerOrder, before: MonotonicInstant) {
-        let requests: [MQTTOutput.Request?] =
+        let requests =
             switch order {
             case .probe: output.timerProbes
             case .start: [output.timerStart]

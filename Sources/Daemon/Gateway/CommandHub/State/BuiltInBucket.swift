@@ -54,7 +54,7 @@ final class BuiltInBucket: Sendable {
     func refreshCopy(_ update: ([(key: String, text: String)]) async -> Void) async {
         await turn.enter()
         defer { turn.leave() }
-        guard let entries: [(key: String, text: String)] = try? await entries() else { return }
+        guard let entries = try? await entries() else { return }
         await update(entries)
     }
 

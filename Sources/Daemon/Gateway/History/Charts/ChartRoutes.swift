@@ -81,7 +81,7 @@ struct ChartRoutes: Sendable {
     {
         var (rows, remarks) = try rows(of: series, chart)
         var traces = series.map(\.emptyTrace)
-        var totals: [MeterTotal] = series.map { _ in MeterTotal() }
+        var totals = series.map { _ in MeterTotal() }
         let notes = try await rows.readAll { row in
             for place in series.indices where series[place].has(row) {
                 series[place].add(row, within: chart.range, to: &traces[place])

@@ -52,7 +52,7 @@ actor QueryPages {
         let memory = readings.memory
         state = .working
         memory.resume()
-        let extraBytes: Int? = await readings.extraBytes
+        let extraBytes = await readings.extraBytes
         defer {
             state = .paused
             memory.pause(patience: extraBytes == nil ? Self.shortPatience : Self.patience)

@@ -275,7 +275,7 @@ actor QueryReadings {
     private func ownPageSize() async -> Int {
         guard limit == nil else { return min(fetchLimit - fetched, Self.ownPageReadingsWithLimit) }
         guard own.position != nil else { return Self.ownPageReadings }
-        let isGranted: Bool = await memory.acquireIfFree(Self.largePageBytes) { [weak self] in
+        let isGranted = await memory.acquireIfFree(Self.largePageBytes) { [weak self] in
             await self?.dropLargePage()
         }
         return isGranted ? QueryPlan.largePage : Self.ownPageReadings
@@ -287,7 +287,7 @@ actor QueryReadings {
     }
 
     private func plan(_ scope: LocalScope) async -> QueryPlan {
-        let size: Int = await ownPageSize()
+        let size = await ownPageSize()
         let position = own.position
         return await history.core.read {
             [nodes, request, name = history.context.name, node = history.context.node] core in

@@ -94,11 +94,11 @@ actor WindowPages {
     }
 
     private func write(_ row: WindowRow, owners: LogOwners, to lines: inout JSONWriter, notes: inout [String]) {
-        let isChart: Bool = if case .chart = form { true } else { false }
+        let isChart = if case .chart = form { true } else { false }
         if isChart, choice == .standard, !row.hasNumbers, !row.hasUse { return }
-        let known: Int = self.names.count
+        let known = self.names.count
         lastPlace = place(of: row, owners: owners)
-        let names: Names = names[lastPlace]
+        let names = names[lastPlace]
         if let fields = names.fields, fields.fitOneLine, !row.isText, case .listed(let aggregates) = choice {
             csv?.begin(row.window, names: fields, in: &lines)
             for aggregate in aggregates { QueryCSV.write(row.value(aggregate), to: &lines) }
@@ -115,9 +115,9 @@ actor WindowPages {
     }
 
     private func place(of row: WindowRow, owners: LogOwners) -> Int {
-        let next: Int = lastPlace + 1
-        let isNext: Bool = next < names.count && names[next].identity == row.identity
-        guard let place: Int = isNext ? next : places[row.identity] else {
+        let next = lastPlace + 1
+        let isNext = next < names.count && names[next].identity == row.identity
+        guard let place = isNext ? next : places[row.identity] else {
             places[row.identity] = names.count
             names.append(makeNames(of: row, owners: owners))
             return names.count - 1
@@ -127,21 +127,21 @@ actor WindowPages {
     }
 
     private func makeNames(of row: WindowRow, owners: LogOwners) -> Names {
-        let series: Series = row.identity.series
-        let owner: LogOwners.Owner = owners[row.storer]
-        let gateway: String = row.identity.board == nil ? history.context.names.name ?? owner.name : owner.name
+        let series = row.identity.series
+        let owner = owners[row.storer]
+        let gateway = row.identity.board == nil ? history.context.names.name ?? owner.name : owner.name
         let all: [(name: String, text: String?)] = [
             ("device", series.device.rawValue), ("metric", series.metric), ("unit", series.unit), ("gateway", gateway),
             ("node", owner.node.description),
         ]
-        let shown: Range<Int> =
+        let shown =
             switch form {
             case .windows: all.indices
             case .chart(let namesSeries): (namesSeries ? 0 : 2)..<3
             }
         var members = JSONWriter()
         for case (let name, let text?) in all[shown] { members.member(name, text) }
-        let fields: QueryCSV.Fields? = csv == nil ? nil : QueryCSV.Fields(all.map { $0.text ?? "" })
+        let fields = csv == nil ? nil : QueryCSV.Fields(all.map { $0.text ?? "" })
         return Names(identity: row.identity, storer: row.storer, members: members.bytes, fields: fields)
     }
 

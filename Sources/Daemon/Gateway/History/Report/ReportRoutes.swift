@@ -106,7 +106,7 @@ struct ReportRoutes: Sendable {
     ) async -> [ReportedSeries] {
         let alarms = context.live.adjustedRules.alarms.filter { $0.window == nil && $0.hasThreshold && $0.state == nil }
         let hasPeers = await context.core.read { $0.cluster != nil }
-        let meteredDevices: Set<DeviceID> = Set(all.filter(\.entry.isMeter).map(\.name.device))
+        let meteredDevices = Set(all.filter(\.entry.isMeter).map(\.name.device))
         let wanted = all.compactMap { series -> ReportedSeries? in
             let entry = series.entry
             let names = [series.name] + catalogue.retirements.predecessors(of: series.name)
@@ -114,7 +114,7 @@ struct ReportRoutes: Sendable {
             let isUsual =
                 entry.role == .main && !entry.isIncidental || entry.isMeter || entry.metric == RelaySeries.metric
             // Today's energy of a plug would repeat its total.
-            let isRepetition: Bool = series.isCounter && !isUsual && meteredDevices.contains(series.name.device)
+            let isRepetition = series.isCounter && !isUsual && meteredDevices.contains(series.name.device)
             let isInSummary = !watching.isEmpty || (byPatterns ? entry.role != .diagnostic && !isRepetition : isUsual)
             // Scripts rely on the days of each counter and main value, also of single phases.
             let meaning = entry.meaning

@@ -40,12 +40,12 @@ extension ReportDocument.Table {
             ])
         table.shown = [0, 5, 6, 7, 8, 1, 2, 3, 4]
         for (place, meter) in series.enumerated() {
-            guard let row: [Value?] = meter.meterRow else { continue }
+            guard let row = meter.meterRow else { continue }
             table.rows.append(row)
-            guard let title: String = meter.titleOfTotal,
+            guard let title = meter.titleOfTotal,
                 !series[(place + 1)...].contains(where: { $0.titleOfTotal == title })
             else { continue }
-            let tariffs: [[Value?]] = series.filter { $0.titleOfTotal == title }.compactMap(\.meterRow)
+            let tariffs = series.filter { $0.titleOfTotal == title }.compactMap(\.meterRow)
             // A pattern may have selected only some of them.
             if tariffs.count == meter.shown.entry.tariffCount { table.rows.append(sum(of: tariffs, titled: title)) }
         }

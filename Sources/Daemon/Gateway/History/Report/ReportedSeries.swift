@@ -178,8 +178,8 @@ struct ReportedSeries {
 
     var meterRow: [Value?]? {
         guard shown.isCounter else { return nil }
-        let account: MeterAccount? = meter.account
-        let figures: [Double?] = [account?.first, account?.last, account?.added, account?.leftOut]
+        let account = meter.account
+        let figures = [account?.first, account?.last, account?.added, account?.leftOut]
         return [
             .text(plainTitle), totalCell(of: use), .text(shown.unit.symbol ?? ""), missingHours,
             .text(meter.summary ?? (notes.isEmpty ? "" : "see the notes")),

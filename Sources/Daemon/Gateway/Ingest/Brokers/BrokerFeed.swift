@@ -107,10 +107,10 @@ actor BrokerFeed {
         let stored = await findStored(batch, usesStamps: usesStamps)
         let times = await times(of: batch)
         noteRun(of: batch, times: times)
-        var plan: BatchPlan = planner.route(
+        var plan = planner.route(
             batch, times: times, stored: stored, usesStamps: usesStamps, in: surroundings)
         await perform(plan.takeDirectives())
-        let taken: BatchID? = await share(&plan, usesStamps: usesStamps)
+        let taken = await share(&plan, usesStamps: usesStamps)
         await reader.received(times)
         await decode(&plan)
         await gateway.commit { [plan, session, broker = reader.key] core in
@@ -144,8 +144,8 @@ actor BrokerFeed {
     private func noteMissedMessages() async {
         planner.reconnected()
         guard reader.isShared else { return }
-        let now: Microseconds = clock.timestamp.uptime
-        let patterns: Set<String> = Set(planner.routes.filter(\.device.rules.mayDropValues).map(\.device.id))
+        let now = clock.timestamp.uptime
+        let patterns = Set(planner.routes.filter(\.device.rules.mayDropValues).map(\.device.id))
         for (_, entry) in directory.all where patterns.contains(entry.pattern) {
             await entry.device.leaveToPeer(topic: nil, at: now)
         }
@@ -161,9 +161,9 @@ actor BrokerFeed {
     private func noteRun(of batch: LinkBatch, times: [MessageTime]) {
         var earliest: Timestamp?
         for (index, time) in times.enumerated() where time.delay != nil && !batch.messages[index].isQueued {
-            guard let stamp: BrokerStamp = batch.messages[index].stamp?.stamp else { continue }
-            let counted: Int64 = max(0, stamp.uptime * 1000 - Int64(clamping: stamp.birth))
-            let since: Timestamp = time.timestamp.earlier(by: Microseconds(counted))
+            guard let stamp = batch.messages[index].stamp?.stamp else { continue }
+            let counted = max(0, stamp.uptime * 1000 - Int64(clamping: stamp.birth))
+            let since = time.timestamp.earlier(by: Microseconds(counted))
             if earliest.map({ since.uptime < $0.uptime }) ?? true { earliest = since }
         }
         guard let earliest, !hasReconnected.load(ordering: .acquiring) else { return }
@@ -179,7 +179,7 @@ actor BrokerFeed {
         defer { end() }
         var plan = BatchPlan(takingOver: messages, at: clock.timestamp.uptime)
         await decode(&plan)
-        let submission: Submission = plan.submission(session: nil, broker: reader.key)
+        let submission = plan.submission(session: nil, broker: reader.key)
         if !submission.entries.isEmpty || !submission.counts.isEmpty { await gateway.commit(submission) }
         await reader.finished(taken)
     }
@@ -218,7 +218,7 @@ actor BrokerFeed {
 
     /// Returns the id under which the reader expects the commit.
     private func share(_ plan: inout BatchPlan, usesStamps: Bool) async -> BatchID? {
-        let offers: [SharedMessage] = plan.offers(isShared: reader.isShared, sharesGuesses: sharesGuesses)
+        let offers = plan.offers(isShared: reader.isShared, sharesGuesses: sharesGuesses)
         guard !offers.isEmpty else { return nil }
         let admission = await reader.admit(offers, usesStamps: usesStamps)
         plan.share(by: admission.decisions, isShared: reader.isShared)
@@ -227,7 +227,7 @@ actor BrokerFeed {
 
     /// Returns the indexes of the messages that seem to be stored already.
     private func findStored(_ batch: LinkBatch, usesStamps: Bool) async -> Set<Int> {
-        let suspects: StoredMessages = batch.suspects(usesStamps: usesStamps)
+        let suspects = batch.suspects(usesStamps: usesStamps)
         guard !suspects.isEmpty else { return [] }
         let answer = await gateway.read { [session] in suspects.find(in: $0, session: session) }
         if !answer.doubtful.isEmpty { possibleDuplicates.add(answer.doubtful.count, ordering: .relaxed) }
@@ -236,11 +236,11 @@ actor BrokerFeed {
 
     /// Calls the actor of each device once, however many messages it has in the batch.
     private func decode(_ plan: inout BatchPlan) async {
-        let series: SeriesInUse? = plan.hasOverlaps ? await twins.seriesInUse() : nil
+        let series = plan.hasOverlaps ? await twins.seriesInUse() : nil
         planner.assign(&plan, series: series)
         await perform(plan.takeDirectives())
-        let devices: [Device] = plan.shares.map { share in
-            if let known: DeviceDirectory.Entry = directory[share.device] { return known.device }
+        let devices = plan.shares.map { share in
+            if let known = directory[share.device] { return known.device }
             let (entry, isNew) = directory.findOrMake(share.device, share.route.device, now: clock.now)
             if isNew { discovered(Discovery.Find(device: share.device, pattern: share.route.device.id)) }
             return entry.device
@@ -256,7 +256,7 @@ actor BrokerFeed {
         // Each share is freed while its messages are still in the processor's cache.
         var shares: [BatchPlan.Share] = plan.takeShares().reversed()
         for device in devices {
-            let share: BatchPlan.Share = shares.removeLast()
+            let share = shares.removeLast()
             let outcome = await device.process(share.messages, now: clock.now, stored: stored)
             plan.complete(share, outcome)
             log.device(share.device, outcome)

@@ -48,7 +48,7 @@ extension BrokerService {
         let current = context.configuration
         for device in current.devices {
             guard let source = device.mqtt, let discovery = source.discovery, !source.onlyDescribes else { continue }
-            let catalog: DeviceCatalog = discoveryLinks.catalog(discovery, at: source.broker)
+            let catalog = discoveryLinks.catalog(discovery, at: source.broker)
             for name in Set(current.unreadFeeds(of: catalog, at: source.broker).map(\.device)) {
                 do { _ = try devices.device(named: name, of: device) } catch {
                     context.log.rejection(of: Ledger.unrouted, error)

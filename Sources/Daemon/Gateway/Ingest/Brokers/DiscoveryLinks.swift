@@ -166,7 +166,7 @@ final class DiscoveryLinks: Sendable {
         /// - Parameter isRetained: `true` if this link has just connected.
         func admit(_ topic: String, isRetained: Bool, now: Duration) -> Bool {
             askedAt.withLock { askedAt in
-                let isDue: Bool? = askedAt[topic].map { isRetained || now - $0 >= Self.pause }
+                let isDue = askedAt[topic].map { isRetained || now - $0 >= Self.pause }
                 guard isDue ?? (askedAt.count < DiscoveryLinks.victronLimit) else { return false }
                 askedAt[topic] = now
                 return true

@@ -340,7 +340,7 @@ extension IngestLinks.Context {
     }
 
     fileprivate func routes(from broker: String, in configuration: GatewayConfiguration) throws -> [BrokerRoute] {
-        let discovers: Bool = configuration.sources(at: broker).contains(where: \.readsAnnouncedTopics)
+        let discovers = configuration.sources(at: broker).contains(where: \.readsAnnouncedTopics)
         discoveryLinks?.setDiscoversDevices(discovers, at: broker)
         return try configuration.routes(from: broker) {
             discoveryLinks?.catalog($0, at: BrokerConfiguration.feed(of: broker)) ?? DeviceCatalog($0)

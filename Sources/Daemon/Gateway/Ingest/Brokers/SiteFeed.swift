@@ -12,7 +12,7 @@ struct SiteFeed: Sendable {
 
     /// It runs for each message, so it takes no lock.
     private static func mayBeOwn(_ topic: String) -> Bool {
-        var topic: String = topic
+        var topic = topic
         return topic.withUTF8 { bytes in
             let second = bytes.drop { $0 != UInt8(ascii: "/") }.dropFirst()
             return bytes.starts(with: "covey/".utf8) || second.starts(with: "covey/".utf8)

@@ -15,9 +15,9 @@ struct BrokerConnection {
     var remote: String { "\(remoteHost):\(remotePort)" }
 
     static func all(port: Int) -> [BrokerConnection] {
-        let own: [String] = FoundInterface.all.map(\.host)
+        let own = FoundInterface.all.map(\.host)
         return ["tcp", "tcp6"].flatMap { name in
-            let table: String = (try? File.readText("/proc/self/net/" + name, limit: 4 << 20)) ?? ""
+            let table = (try? File.readText("/proc/self/net/" + name, limit: 4 << 20)) ?? ""
             return all(port: port, in: table, ownHosts: own)
         }
     }

@@ -17,10 +17,10 @@ package struct InstalledAddress: Sendable {
         check = (try? File.readText(Self.checkFile(in: folder), limit: 4096)) ?? ""
         // The check of an earlier version does not name the interface.
         let keepalived = (try? File.readText(Self.keepalivedFile, limit: 1 << 20)) ?? ""
-        let lines: [Substring] = "\(check)\n\(keepalived)".split(separator: "\n")
+        let lines = "\(check)\n\(keepalived)".split(separator: "\n")
         interface =
             lines.lazy.compactMap { line -> String? in
-                let words: [Substring] = line.split(whereSeparator: " #".contains)
+                let words = line.split(whereSeparator: " #".contains)
                 return words.count == 2 && words[0] == "interface" ? String(words[1]) : nil
             }.first
     }

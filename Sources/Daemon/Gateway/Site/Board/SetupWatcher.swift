@@ -214,7 +214,7 @@ final class SetupWatcher: Sendable {
     private func look() async -> Look {
         let configuration = site.context.configuration
         let peers = site.duties.machine.knownPeers
-        let ofPeers: [SensorLimits] = site.context.names.ownerships.filter { $0.key != site.gateway }.map(
+        let ofPeers = site.context.names.ownerships.filter { $0.key != site.gateway }.map(
             \.value.limits)
         // A gateway without such a broker must not wait for its disk.
         return configuration.ownBroker == nil

@@ -23,7 +23,7 @@ package struct SharedFiles {
         self.local = local
         path = local.folder + "/shared-files"
         for line in ((try? File.readText(path, limit: Self.sizeLimit)) ?? "").split(separator: "\n") {
-            let fields: [String] = line.split(separator: "\t").map(String.init)
+            let fields = line.split(separator: "\t").map(String.init)
             if fields.count == 3 { sources[fields[1]] = (fields[0], fields[2]) }
         }
     }
@@ -43,19 +43,19 @@ package struct SharedFiles {
     ///
     /// - Parameter versions: The newest first.
     func renewed(in versions: [SiteVersion]) -> [String: String] {
-        let taken: [String?] = local.namedFiles.map(\.path) + sources.values.map(\.path) + [local.file?.path, path]
+        let taken = local.namedFiles.map(\.path) + sources.values.map(\.path) + [local.file?.path, path]
         var renewed: [String: String] = [:]
         for (name, copy) in versions.first?.namedFiles ?? [:] {
-            let file: String = sources[name]?.path ?? Paths.absolute(name, in: local.folder)
+            let file = sources[name]?.path ?? Paths.absolute(name, in: local.folder)
             var status = stat()
             guard sources[name] != nil || !taken.contains(file), stat(file, &status) == 0 else { continue }
-            let contents: [UInt8]? = try? File.read(file, limit: Self.sizeLimit)
-            if let contents, let given: String = sources[name]?.hash {
+            let contents = try? File.read(file, limit: Self.sizeLimit)
+            if let contents, let given = sources[name]?.hash {
                 if contents != copy, sha256(contents).hexText != given { renewed[name] = file }
-            } else if let first: SiteVersion = versions.prefix(while: { $0.files[name] == copy }).last {
+            } else if let first = versions.prefix(while: { $0.files[name] == copy }).last {
                 let written = UnixTime(
                     Int64(status.st_mtim.tv_sec) &* 1000 &+ Int64(status.st_mtim.tv_nsec) / 1_000_000)
-                let isKnown: Bool = versions.contains { $0.files.values.contains { $0 == contents } }
+                let isKnown = versions.contains { $0.files.values.contains { $0 == contents } }
                 if written > first.header.time, !isKnown { renewed[name] = file }
             }
         }

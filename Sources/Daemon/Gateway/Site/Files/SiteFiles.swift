@@ -100,7 +100,7 @@ final class SiteFiles: Sendable {
         let machine = machine
         let refusal = machine.status.fault.map { fault in
             let kept = machine.status.applied.map { "version \($0) stays in use" } ?? "none is in use"
-            let lead: String =
+            let lead =
                 machine.status.applied == machine.versions.first?.key
                 ? "the site file overrules a part of covey.toml" : "the newest site file is not used, and \(kept)"
             var condition = Condition(.siteFileRefused, "", "\(lead); sudo covey site says why")
@@ -110,7 +110,7 @@ final class SiteFiles: Sendable {
         let withdrawal = trial.withdrawal.map {
             Condition(.siteFileWithdrawn, "\($0.key)", "site file \($0.key) is rolled back: \($0.reason)")
         }
-        let unshared: [Condition] = state.withLock(\.renewedFiles).sorted(by: <).map { name, path in
+        let unshared = state.withLock(\.renewedFiles).sorted(by: <).map { name, path in
             Condition(.fileUnshared, name, "the site still uses an earlier copy of \(path)")
         }
         return [refusal, withdrawal].compactMap(\.self) + unshared
@@ -189,7 +189,7 @@ final class SiteFiles: Sendable {
         guard let name = VersionLine.version(in: String(decoding: text, as: UTF8.self)),
             let base = try? await version(named: name)
         else { return [] }
-        let ofBoard: Set<ElementName> = local.file.map { FileEntries($0).sharedNames } ?? []
+        let ofBoard = local.file.map { FileEntries($0).sharedNames } ?? []
         let entries = FileEntries(SettingsFile(bytes: base.text, path: "/site.toml"), beside: ofBoard)
         return entries.names.union(entries.sharedNames)
     }

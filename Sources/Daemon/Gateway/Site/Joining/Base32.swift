@@ -23,7 +23,7 @@ enum Base32 {
         var value = 0
         var bits = 0
         for character in text.uppercased() where character != "-" && !character.isWhitespace {
-            let meant: Character = character == "O" ? "0" : "IL".contains(character) ? "1" : character
+            let meant = character == "O" ? "0" : "IL".contains(character) ? "1" : character
             guard let digit = digits.firstIndex(of: meant) else { return nil }
             value = (value << 5 | digit) & 0xFFFF
             bits += 5

@@ -9,8 +9,8 @@ import TOMLConfiguration
 extension SetupRoutes {
     /// The entries of both files that the checklist lists.
     var entryNames: [ElementName] {
-        let configuration: GatewayConfiguration = context.configuration
-        let monitoring: MonitoringConfiguration = configuration.monitoring
+        let configuration = context.configuration
+        let monitoring = configuration.monitoring
         let lists: [(String, [String])] = [
             ("notify", monitoring.notifiers.map(\.name)), ("alarm", monitoring.alarms.map(\.name)),
             ("device", configuration.relayElements.map(\.id)), ("control", monitoring.controls.map(\.name)),
@@ -20,18 +20,18 @@ extension SetupRoutes {
     }
 
     func relaysOfPeers() async -> Set<String> {
-        let all: [String] = await rules.runner.engine.relayStates.map(\.state.device)
+        let all = await rules.runner.engine.relayStates.map(\.state.device)
         return Set(all).subtracting(context.configuration.relayElements.map(\.id))
     }
 
     func heardRelays() async -> [HeardRelay] {
-        let configuration: GatewayConfiguration = context.configuration
-        let taken: Set<String> = await relaysOfPeers()
+        let configuration = context.configuration
+        let taken = await relaysOfPeers()
         await context.peerValues.refresh()
-        let booleans: [Series] = context.newestValues(of: await context.core.read { $0 }).map(\.reading).compactMap {
+        let booleans = context.newestValues(of: await context.core.read { $0 }).map(\.reading).compactMap {
             if case .flag = $0.value { $0.series } else { nil }
         }
-        let relays: [HeardRelay] = booleans.compactMap { HeardRelay($0, in: configuration) }
+        let relays = booleans.compactMap { HeardRelay($0, in: configuration) }
         return Dictionary(relays.map { ($0.id, $0) }) { first, _ in first }.values
             .filter { !taken.contains($0.id) }.sorted { $0.id < $1.id }
     }
@@ -53,10 +53,10 @@ extension SetupRoutes {
     }
 
     private func entries(of text: SetupText) -> [SetupDocument.Entry] {
-        let configuration: GatewayConfiguration = context.configuration
+        let configuration = context.configuration
         let editable = text.editableEntries
-        let guarded: Set<ElementName> = configuration.guardedEntries
-        let adjusted: [AdjustedRules.Entry] = context.live.adjustedRules.entries.filter { $0.fault == nil }
+        let guarded = configuration.guardedEntries
+        let adjusted = context.live.adjustedRules.entries.filter { $0.fault == nil }
         return entryNames.map { name in
             var entry = SetupDocument.Entry()
             entry.section = name.section
@@ -64,7 +64,7 @@ extension SetupRoutes {
             if guarded.contains(name) {
                 entry.obstacle = Self.guarded
             } else if let (form, values) = editable[name] {
-                let adjustment: Adjustment? = adjusted.first { $0.key == Self.key(of: name) }?.adjustment
+                let adjustment = adjusted.first { $0.key == Self.key(of: name) }?.adjustment
                 entry.form = form.id
                 entry.values = values.merging(adjustment?.values.limits.mapValues(SetupText.text) ?? [:]) { $1 }
             } else {

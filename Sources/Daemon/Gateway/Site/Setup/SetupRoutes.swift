@@ -44,9 +44,9 @@ struct SetupRoutes: Sendable {
         guard let typed = try? [String: String](parsing: request.body) else {
             throw APIError(.badRequest, "the body must be a JSON object with a string for each field")
         }
-        let relay: HeardRelay? = isNew ? await heardRelays().first { $0.id == entry.name } : nil
+        let relay = isNew ? await heardRelays().first { $0.id == entry.name } : nil
         return try await change(entry, basedOn: version) { text throws(SetupRefusal) in
-            let isTaken: Bool = entryNames.contains(entry) || context.live.adjustments[Self.key(of: entry)] != nil
+            let isTaken = entryNames.contains(entry) || context.live.adjustments[Self.key(of: entry)] != nil
             if isNew, isTaken { throw SetupRefusal("that name is taken", at: form.nameKey) }
             if !isNew, !context.configuration.siteElements.contains(entry) {
                 throw SetupRefusal("the site file has no \(entry)")
@@ -56,7 +56,7 @@ struct SetupRoutes: Sendable {
     }
 
     func remove(_ request: APIRequest) async throws -> APIResponse {
-        let version: String? = try request.read { $0.text("version") }
+        let version = try request.read { $0.text("version") }
         let entry = ElementName(request.arguments[0], request.arguments[1])
         return try await change(entry, basedOn: version) { text throws(SetupRefusal) in try text.remove(entry) }
     }
@@ -64,7 +64,7 @@ struct SetupRoutes: Sendable {
     /// Takes back the link's own last change, unless another has followed.
     func undo(_ request: APIRequest) async throws -> APIResponse {
         try request.parameters.finish()
-        guard let undo: SetupLink.Undo = link.undo else { throw APIError(.conflict, "there is nothing to undo") }
+        guard let undo = link.undo else { throw APIError(.conflict, "there is nothing to undo") }
         guard undo.version == newestVersion else { throw Self.outdated }
         // It applies only with the earlier file, so no relay sees that file's own limits in between. With its former
         // time, the present file would count as a later edit, and end it.
@@ -85,16 +85,16 @@ struct SetupRoutes: Sendable {
     /// Makes the check of `covey doctor`, which stores nothing at the receiver.
     func testUpload(_ request: APIRequest) async throws -> APIResponse {
         try request.parameters.finish()
-        let configuration: GatewayConfiguration = context.configuration
+        let configuration = context.configuration
         guard let upload = configuration.uploads.first(where: { $0.name == request.arguments[0] }) else {
             throw APIError(.notFound, "there is no such upload")
         }
         let account = Account(name: "covey", user: geteuid(), groups: [getegid()])
-        let probe: SinkProbe = configuration.probe(
+        let probe = configuration.probe(
             of: upload, account: account, clientID: "covey-\(generatePassword())")
         // A probe may block in its library.
-        let findings: [Finding] = await Task.detached { await upload.target.probe(probe) }.value
-        let failure: String? = findings.first { $0.grade == .problem }.map { finding in
+        let findings = await Task.detached { await upload.target.probe(probe) }.value
+        let failure = findings.first { $0.grade == .problem }.map { finding in
             (finding.text + (finding.remedy.map { "; " + $0 } ?? "")).maskingURLs(.pathAndQuery)
         }
         return .json(UploadTestDocument { $0.failure = failure })
@@ -109,14 +109,14 @@ struct SetupRoutes: Sendable {
 
     private func base() async throws(APIError) -> Base {
         guard case let name = newestVersion, !name.isEmpty else {
-            let configuration: GatewayConfiguration = context.configuration
+            let configuration = context.configuration
             guard configuration.site != nil || configuration.cluster == nil else {
                 throw APIError(.conflict, "several gateways share their set-up only in a site", hint: "add [site]")
             }
             let text = configuration.site == nil ? SetupText(namingSite: context.name) : SetupText("", fileNames: [])
             return Base(version: "", text: text, files: [:])
         }
-        let version: SiteVersion = try await site.files.version(named: name)
+        let version = try await site.files.version(named: name)
         let text = SetupText(String(decoding: version.text, as: UTF8.self), fileNames: version.files.keys)
         return Base(version: name, text: text, files: version.namedFiles)
     }
@@ -124,10 +124,10 @@ struct SetupRoutes: Sendable {
     private func change(
         _ entry: ElementName, basedOn version: String?, _ edit: (inout SetupText) throws(SetupRefusal) -> Void
     ) async throws -> APIResponse {
-        let before: Base = try await base()
+        let before = try await base()
         guard before.version == version ?? "" else { throw Self.outdated }
-        var text: SetupText = before.text
-        let key: String = Self.key(of: entry)
+        var text = before.text
+        let key = Self.key(of: entry)
         let adjusted = context.configuration.monitoring.rule(withKey: key).flatMap { rule in
             context.live.adjustments[key].map { (key: key, rule: rule, adjustment: $0) }
         }
@@ -155,7 +155,7 @@ struct SetupRoutes: Sendable {
         // The form has shown the adjusted values, so the file has all that is wanted now.
         if context.live.adjustments[key] != nil { try await context.buckets.adjustments.set(key, to: nil) }
         context.logger.notice("the set-up has changed \(entry)")
-        var answer: SetupDocument = await document(of: try await base())
+        var answer = await document(of: try await base())
         answer.notes = context.configuration.siteNotes.filter { text.key(atLine: $0.line, of: entry) != nil }.map(
             Self.text)
         return .json(answer)
@@ -167,7 +167,7 @@ struct SetupRoutes: Sendable {
     private func apply(_ text: [UInt8], files: [String: [UInt8]], basedOn version: String, keyAtLine: (Int) -> String?)
         async throws -> String
     {
-        let ofPeers: Set<String> = await relaysOfPeers()
+        let ofPeers = await relaysOfPeers()
         let changes = site.surroundings.configurationChanges()
         // Removing the last entry is no accident here, and no form can change the virtual IP.
         let result = try await site.files.apply(text, files: files, path: "site file", isForced: true, isHeld: true) {
@@ -180,7 +180,7 @@ struct SetupRoutes: Sendable {
         do { key = try result.get().key } catch {
             throw SetupRefusal(Self.text(of: error.errors[0]), at: keyAtLine(error.errors[0].line))
         }
-        let end: MonotonicInstant = context.clock.now.advanced(by: Self.reloadWait)
+        let end = context.clock.now.advanced(by: Self.reloadWait)
         while site.files.applied != key, context.clock.now < end, await changes.next(every: .milliseconds(100)) {
             guard let withdrawal = site.files.trial.withdrawal, withdrawal.key == key else { continue }
             throw SetupRefusal("the change was rolled back: \(withdrawal.reason)")

@@ -118,7 +118,7 @@ final class SiteSink: SessionSink {
 
     private func silentSeries(among items: [NativeBatch.Item]) async -> Set<Series> {
         let context = site.context
-        let silent: Set<Series> = await context.silentSeries(among: items, of: name, countsPeers: true)
+        let silent = await context.silentSeries(among: items, of: name, countsPeers: true)
         guard await context.core.read({ [name] in $0.absentGateways.contains(name) }) else { return silent }
         return silent.union(items.map(\.series).filter { context.names.isOfNamesake($0.device) })
     }
@@ -126,7 +126,7 @@ final class SiteSink: SessionSink {
     /// The newest reading of each of the site's series, whichever gateway has stored it.
     private func latest(_ wanted: Set<Series>?) async -> [NativeBatch.Item] {
         let names = site.context.names
-        let evicted: EvictedDevices = site.context.evictedDevices
+        let evicted = site.context.evictedDevices
         if wanted == nil, !evicted.isEmpty {
             state.withLock { $0.relayed = $0.relayed.filter { !evicted.contains($0.key.device) } }
         }

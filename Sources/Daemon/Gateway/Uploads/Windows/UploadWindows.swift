@@ -88,7 +88,7 @@ actor UploadWindows {
         var works: [WindowWork] = []
         for upload in configuration.uploads {
             let former = edits.former(of: upload.name).filter { !isExpired($0.until) }
-            let selections: [(UploadSelection, UnixTime?)] =
+            let selections =
                 [(upload.selection, nil)] + former.map { ($0.selection, $0.until) }
             for (selection, until) in selections {
                 guard let length = selection.windowLength else { continue }

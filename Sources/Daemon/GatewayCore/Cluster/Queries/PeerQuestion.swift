@@ -93,7 +93,7 @@ extension QueryFrame {
 
     /// At most 66 KiB.
     var encoded: [UInt8] {
-        var bytes: [UInt8] = [Self.version]
+        var bytes = [Self.version]
         switch self {
         case .question(let id, let question):
             bytes.append(1)
