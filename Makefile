@@ -82,6 +82,8 @@ run: setup-run
 
 lint:
 	$(SWIFT) format lint --strict --recursive --parallel Package.swift Sources Tests Benchmarks Examples
+	@! grep -rnE '\b(if|guard|while) (case )?(let|var) \w+: ' --include='*.swift' Sources Tests Benchmarks || \
+	    { echo "let the compiler infer these types"; exit 1; }
 	@for suite in $$(find Tests -mindepth 1 -type d -name '*Tests' -printf '%f '); do grep -q "\"$$suite\"" Package.swift || \
 	    { echo "Package.swift does not name $$suite: its tests would never run"; exit 1; }; done
 

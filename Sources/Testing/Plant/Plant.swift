@@ -88,10 +88,9 @@ package struct Plant: Sendable {
             switches[relay] = PlantRelay(relay.link, hasFactorySettings: scenario.hasFactorySettings)
         }
         allLoops = example == nil ? Self.loops + (hasSump ? [Self.sump] : []) : []
-        var initial =
-            example?.initialValues
-            ?? allLoops.map { ($0.sensor, ($0.limits.lowerBound + $0.limits.upperBound) / 2) }
-            + Self.beds.map { ($0, 10) }
+        var initial = example?.initialValues ?? Self.beds.map { ($0, 10) }
+        let middles = allLoops.map { (sensor: $0.sensor, value: ($0.limits.lowerBound + $0.limits.upperBound) / 2) }
+        initial.insert(contentsOf: middles, at: 0)
         if yard != nil { initial += Yard.sensors.map { ($0, 0) } }
         initial += scenario.nursery.map { ($0.sensor, 0) }
         allSensors = initial.map(\.sensor)

@@ -47,8 +47,9 @@ struct BackupFolder {
     /// The mount points of `/etc/fstab` that have no disk now.
     private static var missingMounts: [String] {
         let table = String(decoding: (try? File.read("/etc/fstab", limit: 1 << 16)) ?? [], as: UTF8.self)
-        let points: [String] = table.split(separator: "\n").map { $0.split(whereSeparator: \.isWhitespace) }
-            .filter { $0.count > 1 && !$0[0].hasPrefix("#") }.map { $0[1].replacing(#"\040"#, with: " ").description }
+        let lines = table.split(separator: "\n").map { $0.split(whereSeparator: \.isWhitespace) }
+        let entries = lines.filter { $0.count > 1 && !$0[0].hasPrefix("#") }
+        let points = entries.map { String($0[1]).replacing(#"\040"#, with: " ") }
         return points.filter { $0.hasPrefix("/") && $0 != "/" && device(of: $0) == device(of: $0 + "/..") }
     }
 

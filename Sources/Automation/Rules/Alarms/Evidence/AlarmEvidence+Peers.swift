@@ -55,9 +55,8 @@ extension AlarmEvidence {
         _ other: EvidenceReport, by rule: AlarmRule, _ values: inout CurrentValues, heardUntil: Duration, now: Duration
     ) {
         // A peer vouches only for the time in which it could hear. It may have restarted while this gateway was deaf.
-        if let last: Duration = [hasReading ? heardAt : nil, other.hasReading ? other.heardAt : nil].compactMap(\.self)
-            .max()
-        {
+        let readingTimes: [Duration?] = [hasReading ? heardAt : nil, other.hasReading ? other.heardAt : nil]
+        if let last = readingTimes.compactMap(\.self).max() {
             let own = deafTime(since: heardUntil, now: now) + max(heardAt - last, .zero)
             deafTime = min(own, other.deafTime + max(other.heardAt - last, .zero), max(now - last, .zero))
         }
