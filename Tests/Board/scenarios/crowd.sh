@@ -6,9 +6,9 @@
 
 new_site '
 [[upload]]
-name  = \"plant\"
-sink  = \"mqtt\"
-topic = \"plant/batches\"'
+name  = "plant"
+sink  = "mqtt"
+topic = "plant/batches"'
 eventually 20 is_held
 operator=$(on north 'covey site password operator')
 
