@@ -6,7 +6,7 @@ import Environment
 /// for more readings.
 ///
 /// A few sinks count readings instead, and would refuse a full request for ever. So the request after a pause has a
-/// size that the sink has accepted, which halves with each failure from the third in a row. Or it tries a larger size,
+/// size that the sink has accepted, which halves with each failure from the fifth in a row. Or it tries a larger size,
 /// but not twice in a row. The choice is random, because any fixed pattern can fall in step with the sink's limit.
 struct RateLimit: Sendable {
     /// The time from the end of a pause until the upload returns to its usual pace.
@@ -42,6 +42,6 @@ struct RateLimit: Sendable {
     mutating func paused(until retry: MonotonicInstant, failures: Int, using rng: inout some RandomNumberGenerator) {
         end = retry.advanced(by: Self.duration)
         isTryingMore = !isTryingMore && Bool.random(using: &rng)
-        readings = isTryingMore ? max(2 * proven, largestAccepted) : max(proven >> max(failures - 2, 0), smallest)
+        readings = isTryingMore ? 2 * max(proven, largestAccepted) : max(proven >> max(failures - 4, 0), smallest)
     }
 }
