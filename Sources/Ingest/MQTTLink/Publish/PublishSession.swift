@@ -82,7 +82,10 @@ final class PublishSession: ConnectionOwner {
     /// A name may lead elsewhere at each connection, and at a boot nowhere. So the configuration cannot decide this.
     private func locateBroker(at addresses: [String]) {
         guard link.configuredPresence?.isLocalOnly == true else { return }
-        let isLocal = addresses.contains { privateAddress(of: $0) != nil || LocalNetwork.isOwn($0) }
+        // Linux connects an unspecified address to this machine.
+        let isLocal = addresses.contains {
+            privateAddress(of: $0) != nil || LocalNetwork.isOwn($0) || ["0.0.0.0", "::"].contains($0)
+        }
         let wasLocal = link.shared.withLock { shared in
             if !isLocal, shared.isBrokerLocal == true { shared.queue.discardRetainedValues() }
             return exchange(&shared.isBrokerLocal, with: isLocal)
