@@ -50,7 +50,7 @@ struct CalibrationWatch {
             if nextScan <= context.clock.now {
                 let began = context.clock.now
                 await addCounters(except: &seen)
-                nextScan = context.clock.nextScan(after: began)
+                nextScan = context.nextScan(after: began)
             } else {
                 changes.wake(by: nextScan)
             }

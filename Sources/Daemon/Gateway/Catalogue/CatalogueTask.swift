@@ -119,7 +119,7 @@ struct CatalogueTask: Sendable {
                     catalogue.declarations.name(owner.node, owner.name)
                 }
             }
-            try? await context.clock.sleep(until: context.clock.nextScan(after: began))
+            try? await context.clock.sleep(until: context.nextScan(after: began))
         }
     }
 

@@ -58,6 +58,8 @@ final class DeviceDirectory: Sendable {
 
     subscript(id: DeviceID) -> Entry? { slots.withLock { $0[id]?.entry } }
 
+    var count: Int { slots.withLock(\.count) }
+
     /// All devices, sorted by name.
     var all: [(id: DeviceID, entry: Entry)] {
         let present = slots.withLock(\.self)

@@ -66,7 +66,7 @@ struct DeviceWatch: Sendable {
                 )
             }
             updateSenders()
-            try? await clock.sleep(until: clock.nextScan(after: began))
+            try? await clock.sleep(until: context.nextScan(after: began))
         }
     }
 

@@ -64,7 +64,7 @@ struct EvictionTask {
             await reloadLock.enter()
             let began = context.clock.now
             await evict()
-            nextScan = context.clock.nextScan(after: began)
+            nextScan = context.nextScan(after: began)
             reloadLock.leave()
         }
     }

@@ -267,7 +267,7 @@ actor RuleRunner {
             }
             if needsRing, case let began = context.clock.now, nextRingScan <= began {
                 stepWithoutTimer(.ring(await ring.snapshot { [rules] in rules.isCommon($0) }))
-                nextRingScan = context.clock.nextScan(after: began)
+                nextRingScan = context.nextScan(after: began)
             }
         }
         ticks.wake(by: nextPoll)
