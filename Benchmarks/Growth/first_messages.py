@@ -68,7 +68,12 @@ def measure(program: str, devices: int, prefix: list[str], settings: str = "") -
             """)
         phone = spawn("mosquitto_sub", "-p", port, "-t", "phone", "-C", "1", stdout=subprocess.PIPE)
         gateway.start(program, prefix)
-        until("it reads the broker", lambda: freezer.sendall(packet(PUBLISH, string("sensors/freezer") + b'{"t":-18}')) or gateway.get("/v1/latest"))
+
+        def is_reading() -> bool:
+            freezer.sendall(packet(PUBLISH, string("sensors/freezer") + b'{"t":-18}'))
+            return bool(gateway.get("/v1/latest"))
+
+        until("it reads the broker", is_reading)
         clients = [connect(port, f"d{number}") for number in range(devices)]
         wait_until_quiet(gateway)
         cpu, began = cpu_seconds(gateway), time.monotonic()

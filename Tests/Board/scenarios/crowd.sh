@@ -55,5 +55,5 @@ eventually 60 has_crowd
 say "the subscriber has all of them"
 [ "$(on north 'covey latest "site-*" --format csv' | sed 1d | cut -d , -f 3 | sort -u | wc -l)" = 4096 ] || fail "covey latest lacks devices"
 [ "$(holders)" = "$holder" ] || fail "the burst has moved the virtual IP"
-on north 'test "$(cat /proc/sys/net/ipv4/neigh/default/gc_thresh3)" = 16384'
+on north 'grep -qx 16384 /proc/sys/net/ipv4/neigh/default/gc_thresh3'
 all_are_well

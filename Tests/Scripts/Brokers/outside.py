@@ -50,7 +50,8 @@ broker.client.publish("tele/heater/SENSOR", json.dumps({"ENERGY": {"Power": 7}})
 until("its sensor is read", lambda: any(each["value"] == 7 for each in north.get("/v1/latest")))
 assert json.load(north.request("POST", "/v1/command?device=heater&verb=off", is_local=True))["state"] == "done"
 assert ("cmnd/heater/POWER", "ON") not in broker.messages
-assert {topic for topic, payload in broker.messages if payload and topic.startswith(("covey/", "covey-s"))} == {"covey-set/north/heater"}, broker.messages
+own_topics = {topic for topic, payload in broker.messages if payload and topic.startswith(("covey/", "covey-s"))}
+assert own_topics == {"covey-set/north/heater"}, broker.messages
 
 north.stop()
 file = folder / "north.toml"

@@ -38,8 +38,8 @@ def subscribe(user, topic, **options):
 
 blind = [subscribe("sensor", "#"), subscribe("display", TOPIC)]
 first = send()
-until("the upload has failed or ended", lambda: upload_of(board)["failures"] or upload_of(board)["uploaded"])
-assert upload_of(board)["uploaded"] == 0 and "no subscriber" in upload_of(board)["last_error"], upload_of(board)
+until("the broker has answered", lambda: "no subscriber" in (upload_of(board).get("last_error") or "") or upload_of(board)["uploaded"])
+assert upload_of(board)["uploaded"] == 0, upload_of(board)
 
 with Subscriber(board.host, "plant") as subscriber:
     until("a client that may read the topic gets the batch", lambda: first in subscriber.values())

@@ -8,7 +8,8 @@ from gateways import until
 
 holder, standby = new_site(2)
 
-standby.run("nft add table inet test; nft add chain inet test out '{ type filter hook output priority 0; }'; nft add rule inet test out udp dport 7946 drop")
+standby.run("nft add table inet test; nft add chain inet test out '{ type filter hook output priority 0; }'")
+standby.run("nft add rule inet test out udp dport 7946 drop")
 until("datagrams have failed", lambda: standby.get("/v1/status")["covey"]["link"]["datagrams_unsent"] >= 3)
 standby.run("nft delete table inet test")
 assert "the socket was closed" not in (standby.card / "covey.log").read_text()

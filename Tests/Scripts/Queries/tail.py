@@ -9,7 +9,8 @@ from gateways import Gateway, free_port, program, start, until, wait_until_settl
 
 ports = [free_port(), free_port()]
 seeds = json.dumps([f"127.0.0.1:{port}" for port in ports])
-north, south = (Gateway(name, f'[cluster]\nlisten = "127.0.0.1:{port}"\nseeds = {seeds}\n') for name, port in zip(["north", "south"], ports, strict=True))
+clusters = [f'[cluster]\nlisten = "127.0.0.1:{port}"\nseeds = {seeds}\n' for port in ports]
+north, south = Gateway("north", clusters[0]), Gateway("south", clusters[1])
 wait_until_settled([north, south])
 south.send("pump", flow=-1)
 output, notes = (north.socket + suffix for suffix in (".lines", ".notes"))
