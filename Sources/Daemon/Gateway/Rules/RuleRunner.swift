@@ -63,7 +63,7 @@ actor RuleRunner {
     private var lastLookForSigns: Duration = .zero
     private let isInCrashLoop: Bool
     private var nextPoll = MonotonicInstant(nanoseconds: 0)
-    private var nextRingScan: MonotonicInstant = MonotonicInstant(nanoseconds: 0)
+    private var nextRingScan = MonotonicInstant(nanoseconds: 0)
     private var published: (revision: UInt64?, json: [UInt8], connections: Set<Publishers.Connection>) = (nil, [], [])
 
     private var context: GatewayContext { site.surroundings.context }

@@ -36,7 +36,7 @@ final class IngestSession: ConnectionOwner {
     var isSilent = false
     var lastTick = MonotonicInstant(nanoseconds: 0)
     /// Since when the library has not handled the keep-alive, and the link has not sent one itself.
-    var lastKeepAlive: MonotonicInstant = MonotonicInstant(nanoseconds: 0)
+    var lastKeepAlive = MonotonicInstant(nanoseconds: 0)
     /// When refused filters were last requested again.
     var lastResubscribeAt = MonotonicInstant(nanoseconds: 0)
     private var attempts: Attempts

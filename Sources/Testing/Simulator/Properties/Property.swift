@@ -57,7 +57,7 @@ package struct Property: Hashable, Sendable {
     static let arrivesInTime = Property(
         "L8", "what a receiver would accept arrives in bounded time, and in order if it needs that")
 
-    static let backlogDrains: Property = Property("L9", "a backlog drains if the sink's limit of requests allows it")
+    static let backlogDrains = Property("L9", "a backlog drains if the sink's limit of requests allows it")
 
     /// Only for the histories of a plant, whose own properties are those of its judge.
     static let invariantsHold = Property("invariants", "each machine of the rules keeps its invariants")
