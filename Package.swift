@@ -20,15 +20,23 @@ let strict: [SwiftSetting] =
 /// In release builds, other modules may inline their small functions.
 let inlinable: [SwiftSetting] = [.unsafeFlags(["-enable-default-cmo"], .when(configuration: .release))]
 
-/// Optimized in debug builds too: simulated histories run four times as fast, and the module compiles four times as
-/// long.
-let optimized = SwiftSetting.unsafeFlags(["-O"], .when(configuration: .debug))
+/// The debug build of the system tests and the long simulations. The Makefile explains it.
+let isOptimizedBuild = Context.environment["COVEY_BUILD"] == "optimized"
 
-/// Keeps the assertions of a debug build, which ``optimized`` would remove.
+/// Optimizes a module in debug builds too. It then runs four times as fast, and compiles four times as long.
+let optimizing = SwiftSetting.unsafeFlags(["-O"], .when(configuration: .debug))
+
+/// For what simulated histories spend their time in.
+let optimized: [SwiftSetting] = isOptimizedBuild ? [optimizing] : []
+
+/// Keeps the assertions of a debug build, which ``optimizing`` would remove.
 let asserting: SwiftSetting = .unsafeFlags(["-assert-config", "Debug"], .when(configuration: .debug))
 
 /// For the codecs and the state machines.
-let fast: [SwiftSetting] = [optimized] + inlinable
+let fast: [SwiftSetting] = optimized + inlinable
+
+/// Like ``fast``, where even the unit tests gain more time than the compiler loses.
+let alwaysFast: [SwiftSetting] = [optimizing] + inlinable
 
 /// For what does little for each reading: less code in a small board's memory.
 let small: [SwiftSetting] = [.unsafeFlags(["-Xfrontend", "-Osize"], .when(configuration: .release))]
@@ -45,7 +53,7 @@ func program(
 }
 
 func tests(_ name: String, _ dependencies: [Target.Dependency]) -> Target {
-    .testTarget(name: name, dependencies: dependencies + ["CTestDefaults"], swiftSettings: strict)
+    .testTarget(name: name, dependencies: dependencies + ["CTestDefaults", "Seeds"], swiftSettings: strict)
 }
 
 let nio: [Target.Dependency] = [
@@ -113,9 +121,9 @@ addFolder(
 addFolder(
     "Base",
     [
-        .target(name: "Model", swiftSettings: strict + fast, linkerSettings: [.linkedLibrary("m")]),
+        .target(name: "Model", swiftSettings: strict + alwaysFast, linkerSettings: [.linkedLibrary("m")]),
         module("Environment", ["Model"], fast),
-        module("Catalogue", ["Model"], fast),
+        module("Catalogue", ["Model"], alwaysFast),
         module("Gzip", ["CZlib"], small),
         module("Threads", [deque]),
         module("Posix", ["CCovey", "Environment", "Model", "Threads"], small),
@@ -135,14 +143,14 @@ addFolder(
 addFolder(
     "Storage",
     [
-        module("LogFormat", ["CCovey", "CZlib", "Model"], fast),
-        module("RingLog", ["Environment", "LogFormat", "Model"], fast),
-        module("History", ["Environment", "LogFormat", "Model", "RingLog"], fast),
+        module("LogFormat", ["CCovey", "CZlib", "Model"], alwaysFast),
+        module("RingLog", ["Environment", "LogFormat", "Model"], alwaysFast),
+        module("History", ["Environment", "LogFormat", "Model", "RingLog"], alwaysFast),
         module("KeyValue", [], small),
         // Its asynchronous functions block on the disk, so they must stay on the thread of their caller.
         module(
             "Statistics", ["Catalogue", "Environment", "History", "KeyValue", "LogFormat", "Model", "RingLog"],
-            fast + [.enableUpcomingFeature("NonisolatedNonsendingByDefault")]),
+            alwaysFast + [.enableUpcomingFeature("NonisolatedNonsendingByDefault")]),
         module("SQLiteStore", ["CSQLite", "KeyValue", "Model", "Posix", "Threads"], small),
         module("SavedFiles", ["Environment", "KeyValue", "Model", "Posix", "SQLiteStore", "Threads"], small),
         tests("LogFormatTests", ["Environment", "LogFormat", "Model"]),
@@ -182,7 +190,7 @@ addFolder(
 addFolder(
     "Upload",
     [
-        module("Uploads", ["Environment", "Model"], fast),
+        module("Uploads", ["Environment", "Model"], alwaysFast),
         module("HTTPClient", ["CCovey", "CCurl", "Gzip", "Model", "Posix", "TLS", "Threads", "Uploads"], small),
         tests("UploadsTests", ["Environment", "Model", "Uploads"]),
         tests("HTTPClientTests", ["Environment", "HTTPClient", "Model", "TestKit", "Uploads"]),
@@ -191,7 +199,7 @@ addFolder(
 addFolder(
     "Ingest",
     [
-        module("Devices", ["CZlib", "Catalogue", "Environment", "Model"], [optimized]),
+        module("Devices", ["CZlib", "Catalogue", "Environment", "Model"], optimized),
         module("Modbus", ["Catalogue", "Devices", "Model"], small),
         module("MQTTSession", ["Devices", "Environment", "LogFormat", "Model"], fast),
         module(
@@ -251,7 +259,7 @@ addFolder(
     "Automation",
     [
         module("Commands", ["Model", "SharedState"], small),
-        module("Rules", ["Catalogue", "Duties", "Environment", "Model"], inlinable + small),
+        module("Rules", ["Catalogue", "Duties", "Environment", "Model"], alwaysFast + small + [asserting]),
         module("Outputs", ["Devices", "Environment", "Model"], small),
         module(
             "OutputService", ["Devices", "Environment", "GPIOLines", "Model", "Outputs", "Posix", "Threads"], small),
@@ -267,7 +275,7 @@ addFolder(
 addFolder(
     "Connectors",
     [
-        module("Decoders", ["Catalogue", "Devices", "Environment", "Model"], [optimized]),
+        module("Decoders", ["Catalogue", "Devices", "Environment", "Model"], optimized),
         .target(
             name: "ModbusTemplates",
             resources: [
@@ -463,7 +471,8 @@ addFolder(
                 "OutputService", "Outputs", "Plant", "Replication", "RingLog", "Rules", "Settings", "SharedFeeds",
                 "Sinks", "TOMLConfiguration", "Uploads", heap,
             ], fast),
-        module("DiskSimulator", ["Environment", "LogFormat", "Model", "RingLog"], fast),
+        module("DiskSimulator", ["Environment", "LogFormat", "Model", "RingLog"], alwaysFast),
+        module("Seeds", [], isOptimizedBuild ? [.define("OPTIMIZED")] : []),
         module("Plant", ["Environment", "Model"], fast),
         module("SiteSimulator", ["Duties", "Model", "SiteVersions", "StateSimulator"], fast),
         module("CommandSimulator", ["Commands", "SharedState", "StateSimulator"]),
@@ -561,10 +570,10 @@ func withDependencies(_ names: [String]) -> Set<String> {
 }
 
 // SwiftPM builds all targets for any test, so the Makefile selects them with COVEY_TARGETS:
-// - Without a value: all except the long simulations, and the tests that need root or other programs.
+// - Without a value: all except the long simulations, and the tests that need root, other programs or optimization.
 // - `gate`, for `make test-system`: all except the long simulations and the benchmarks.
-// - `portable`, for `make test`: `gate` without `systemTests`. It keeps the folders `System`, so that `gate` compiles
-//   no target again.
+// - `portable`, for `make run` and `make test`: the first of these without the benchmarks. The optimized build keeps
+//   the folders `System` and `Optimized`, so that `gate` compiles no target again.
 // - A list of names: these, and what they need.
 
 /// These need root, other programs or features of the kernel.
@@ -577,13 +586,20 @@ let mixedTests = [
     "ClusterLinkTests", "CommandLineTests", "GatewayTests", "HTTPClientTests", "MQTTLinkTests", "SQLiteStoreTests",
 ]
 
+@MainActor
+func removeSystemTests(keepingFolders: Bool) {
+    package.targets.removeAll { systemTests.contains($0.name) || $0.name == "LongSimulationTests" }
+    guard !keepingFolders else { return }
+    for name in mixedTests { targetsByName[name]?.exclude = ["System"] }
+    targetsByName["SimulatorTests"]?.exclude = ["Optimized"]
+}
+
 let products = Set(package.products.map(\.name))
 switch Context.environment["COVEY_TARGETS"]?.split(separator: " ").map(String.init) ?? [] {
 case []:
-    package.targets.removeAll { systemTests.contains($0.name) || $0.name == "LongSimulationTests" }
-    for name in mixedTests { targetsByName[name]?.exclude = ["System"] }
+    removeSystemTests(keepingFolders: false)
 case ["portable"]:
-    package.targets.removeAll { systemTests.contains($0.name) }
+    removeSystemTests(keepingFolders: isOptimizedBuild)
     fallthrough
 case ["gate"]:
     package.targets.removeAll { $0.path?.hasPrefix("Benchmarks/") == true || $0.name == "LongSimulationTests" }
@@ -591,11 +607,6 @@ case let names:
     let needed = withDependencies(names)
     package.targets.removeAll { !needed.contains($0.name) }
     package.products.removeAll { !needed.contains($0.name) }
-}
-
-// Only their simulator needs the rules optimized, which takes much longer than all of their own tests.
-if package.targets.contains(where: { $0.name == "Simulator" }) {
-    targetsByName["Rules"]?.swiftSettings? += [optimized, asserting]
 }
 
 // Module names are global in a program, so ours must not be those that a user of the libraries may choose. Each

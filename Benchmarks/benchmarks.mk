@@ -28,7 +28,7 @@ FOOTPRINT_PACKAGES := collectd-core libyajl2 libcurl3-gnutls libmosquitto1 mosqu
 STORE_PACKAGES := liblmdb0 librocksdb-dev
 
 build-benchmarks: setup-build
-	$(COMPILE) $(WHOLE) $(QUIETLY)
+	@$(call compile,$(COVEY_BUILD),,)
 
 # Each program starts what it needs, prints its tables and puts them into the page.
 bench: setup-test

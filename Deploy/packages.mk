@@ -106,9 +106,9 @@ install: release
 	    udevadm control --reload && udevadm trigger --subsystem-match=gpio; systemctl daemon-reload || true; fi
 
 docs: setup-build
-	$(COMPILE) $(WHOLE) --target StateNetwork $(QUIETLY)
-	$(COMPILE) $(WHOLE) --target StateSimulator $(QUIETLY)
-	SWIFT="$(SWIFT)" Deploy/build-docs.sh "$(TESTED)" $(BUILD)/docs
+	@$(call compile,$(COVEY_BUILD),portable,--target StateNetwork)
+	@$(call compile,$(COVEY_BUILD),portable,--target StateSimulator)
+	SWIFT="$(SWIFT)" Deploy/build-docs.sh "$(call binaries,$(COVEY_BUILD))" $(BUILD)/docs
 
 # The page with a month of readings, in $(BUILD)/screenshots and Documentation/Images.
 screenshots: test-program lab-python

@@ -41,20 +41,20 @@ test-long:
 
 # After a deliberate change of behaviour. Tests/Releases/README.md has the details.
 transcript: lab-python
-	@COVEY_TARGETS=covey $(COMPILE_TESTS)
+	@$(call compile,optimized,covey,--build-tests)
 	$(SUDO) $(LAB) TZ=UTC Tests/Runner/isolate.sh "$(CACHE)/python/bin/python" -Bu Tests/Scripts/Releases/behaviour.py "$(TESTED)/covey" --record
 
 test-upgrade: lab-python
 	rm -rf $(BUILD)/earlier && mkdir -p $(BUILD)
 	dpkg -x "$(or $(EARLIER),$(error name a package: make test-upgrade EARLIER=RELEASE/covey_amd64.deb))" $(BUILD)/earlier
-	@COVEY_TARGETS=covey $(COMPILE_TESTS)
+	@$(call compile,optimized,covey,--build-tests)
 	for script in mixed_pair earlier_release; do $(SUDO) $(LAB) TZ=UTC Tests/Runner/isolate.sh "$(CACHE)/python/bin/python" -Bu \
 	    Tests/Scripts/Tools/$$script.py "$(TESTED)/covey" $(BUILD)/earlier/usr/bin/covey || exit 1; done
 
 # The plant with real programs, all DRILLS at the same time. The random ones take MINUTES, and PROGRAM may be a released version.
 # They run in real time, so the machine must be idle. DRILLS=whole-site takes an hour, and begins with the package EARLIER.
 drill: lab-python
-	@COVEY_TARGETS=SiteProcessTests $(COMPILE_TESTS)
+	@$(call compile,optimized,SiteProcessTests,--build-tests)
 	$(SUDO) rm -rf $(BUILD)/drill-logs $(BUILD)/drill-earlier
 	$(if $(EARLIER),dpkg -x "$(EARLIER)" $(BUILD)/drill-earlier)
 	$(SUDO) $(LAB) SWT_EXPERIMENTAL_MAXIMUM_PARALLELIZATION_WIDTH=16 COVEY_DRILL_EARLIER="$(if $(EARLIER),$(CURDIR)/$(BUILD)/drill-earlier)" \

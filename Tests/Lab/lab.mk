@@ -11,6 +11,11 @@ TEST_PACKAGES  := $(PORTABLE_PACKAGES) mosquitto-clients strace procps zsh fish 
     python3-serial python3-serial-asyncio chromium chromium-driver fonts-dejavu-core python3-selenium \
     python3-jsonschema python3-aiosmtpd keepalived modemmanager nginx-light wireguard-go wireguard-tools snmp snmpd $(GPIO_PACKAGES)
 
+# The folder of the program under test, and its surroundings.
+TESTED = $(call binaries,optimized)
+LAB    = env COVEY_CACHE="$(CACHE)" COVEY_LAB_KERNEL="$(CACHE)/uml/linux" COVEY_LAB_PYTHON="$(CACHE)/python/bin/python" \
+    PYTHONPATH="$(PYTHONPATH)"
+
 setup-test: setup-build
 	$(call apt_install,$(TEST_PACKAGES))
 
@@ -27,14 +32,14 @@ lab-adapters: setup-test
 	COVEY_ADAPTER_LIBRARIES="$(CACHE)/adapters" Sources/Connectors/Adapters/covey-adapter install bacnet opcua snmp
 
 test-program: setup-build
-	COVEY_TARGETS=gate $(COMPILE_TESTS)
+	@$(call compile,optimized,gate,--build-tests)
 
 # phase/TARGET makes TARGET, and records its time.
 PHASES := $(BUILD)/phases
 phase/%:
 	@$(MAKE) --no-print-directory $*; code=$$?; printf '%5d s  %s\n' $$SECONDS $* | tee -a $(PHASES); exit $$code
 
-# It continues the build of `make test`, beside the other preparations.
+# It builds beside the other preparations.
 test-system:
 	@Tests/Lab/check-requirements.sh
 	@mkdir -p $(BUILD) && rm -f $(PHASES)

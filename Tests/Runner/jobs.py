@@ -1,7 +1,8 @@
 """Finds the tests, and divides them into jobs. A job is one process.
 
 `portable` is the set of `make test`. `system` has the tests that need root, other programs or features of the kernel: the targets in
-`systemTests` of Package.swift, the folders `System` of other targets, and all scripts outside of `Portable`. `long` is for `make test-long`.
+`systemTests` of Package.swift, the folders `System` of other targets, and all scripts outside of `Portable`. It also has the folders `Optimized`, which
+are too slow in the quick build. `long` is for `make test-long`.
 """
 
 import collections
@@ -96,6 +97,13 @@ def setup_of(name):
     return ["setup-test" if any(TESTS.glob(f"*/{target}/System")) else "setup-portable"]
 
 
+def needs_optimized_build(name):
+    if is_script(name):
+        return not matches(name, ["Portable"])
+    target = name.split(".")[0]
+    return target in SYSTEM_TARGETS or target in LONG or any(TESTS.glob(f"*/{target}/Optimized"))
+
+
 def script_jobs(build, selection):
     jobs = []
     for name, (path, arguments) in scripts().items():
@@ -112,7 +120,7 @@ def list_swift_tests(program):
         listing = ["--list-tests", "--event-stream-version", "0", "--event-stream-output-path", events.name]
         subprocess.run([*program, *listing], stdout=subprocess.DEVNULL, check=True)
         records = [json.loads(line) for line in events]
-    system_files = {f"{path.parts[-3]}/{path.name}" for path in TESTS.glob("*/*Tests/System/*.swift")}
+    system_files = {f"{path.parts[-3]}/{path.name}" for folder in ("System", "Optimized") for path in TESTS.glob(f"*/*Tests/{folder}/*.swift")}
     tests = []
     for test in (record["payload"] for record in records if record["kind"] == "test" and record["payload"]["kind"] == "function"):
         file = test["sourceLocation"]["fileID"]
@@ -138,7 +146,7 @@ def swift_jobs(build, selection):
         sizes = collections.Counter(test.suite for test in tests)
         parts = {test.suite if sizes[test.suite] == suite_sizes[test.suite] else test.name for test in tests}
         pattern = f"^({'|'.join(sorted(map(re.escape, parts)))})(/|$)"
-        jobs.append(Job(name, [*program, "--no-parallel", "--filter", pattern], [test.name for test in tests], tests[0].is_system))
+        jobs.append(Job(name, [*program, "--no-parallel", "--filter", pattern], [test.name for test in tests], any(test.is_system for test in tests)))
     return jobs
 
 

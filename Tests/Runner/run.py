@@ -4,6 +4,7 @@
     run.py BUILD-FOLDER LOG-FOLDER NAME…
     run.py --targets NAME…                   prints the targets of Package.swift that these jobs need
     run.py --setup NAME…                     prints the targets of the Makefile that they need
+    run.py --build NAME…                     prints `optimized` if they need that build
 
 A NAME is a test target or one of its suites (GatewayTests.CrashTests), a folder of Tests/Scripts or one of its scripts (Alarms.frost), or
 one of the sets of jobs.py: `portable`, `system` or `long`.
@@ -23,7 +24,7 @@ import sys
 import time
 
 import schedule
-from jobs import LONG, TESTS, Job, find_jobs, setup_of, target_of
+from jobs import LONG, TESTS, Job, find_jobs, needs_optimized_build, setup_of, target_of
 from schedule import Times
 
 # A limit ends a process that hangs where no test's own limit applies. It is ten times the job's usual time, but at least this.
@@ -83,8 +84,7 @@ def prepare_environment(logs):
 
 def run_all(jobs, logs):
     processors = len(os.sched_getaffinity(0))
-    recorded = schedule.recorded_times()
-    expected = {job.name: recorded.get(job.name, schedule.UNKNOWN) for job in jobs}
+    expected = {job.name: schedule.recorded_times(job.is_system).get(job.name, schedule.UNKNOWN) for job in jobs}
     futures = []
     running = {}
     with concurrent.futures.ThreadPoolExecutor(schedule.MOST_JOBS) as threads:
@@ -129,6 +129,8 @@ def main():
             print(*sorted({target_of(name) for name in expand(names)}))
         case ["--setup", *names] if names:
             print(*sorted({setup for name in expand(names) for setup in setup_of(name)}))
+        case ["--build", *names]:
+            print("optimized" if any(map(needs_optimized_build, expand(names))) else "")
         case [build, logs, *names] if names:
             sys.exit(run_selection(pathlib.Path(build).resolve(), pathlib.Path(logs).resolve(), names))
         case _:

@@ -37,8 +37,10 @@ def format_times(times_by_name):
     return "# seconds, processor seconds, job\n" + "".join(lines)
 
 
-def recorded_times():
-    rows = [line.split() for path in sorted(RECORDS.glob("*.txt")) for line in path.read_text().splitlines() if not line.startswith("#")]
+def recorded_times(is_system):
+    """Each set has its own record, as a suite can have tests in both."""
+    path = RECORDS / ("system.txt" if is_system else "portable.txt")
+    rows = [line.split() for line in path.read_text().splitlines() if not line.startswith("#")]
     return {name: Times(float(seconds), float(processor_seconds)) for seconds, processor_seconds, name in rows}
 
 

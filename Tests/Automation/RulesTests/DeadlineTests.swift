@@ -1,6 +1,7 @@
 import Environment
 import Model
 import Rules
+import Seeds
 import Testing
 
 @Suite struct DeadlineTests {
@@ -31,7 +32,7 @@ import Testing
         #expect(skippedTicks > 0 && !resting.log.isEmpty)
     }
 
-    @Test(arguments: 1...30 as ClosedRange<UInt64>)
+    @Test(arguments: seeds(1...30))
     func `relays switch at the same moments with fewer ticks`(seed: UInt64) throws {
         var random = SeededRandom(seed: seed)
         func time(_ range: ClosedRange<Int>) -> Duration { .milliseconds(Int.random(in: range, using: &random)) }

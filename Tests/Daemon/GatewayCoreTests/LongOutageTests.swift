@@ -3,6 +3,7 @@ import Environment
 import Model
 import Replication
 import RingLog
+import Seeds
 import Testing
 import Uploads
 
@@ -130,7 +131,7 @@ struct LongOutageTests {
         #expect(cluster.core(0).uploadCounts(at: 0).uploaded == 5400)
     }
 
-    @Test(arguments: 1...8 as ClosedRange<UInt64>)
+    @Test(arguments: seeds(1...8))
     func `the count is exact when wrapped rings get a sink, one after the other`(seed: UInt64) throws {
         var random = SeededRandom(seed: seed)
         func draw<Choice>(_ choices: Choice...) -> Choice { choices.randomElement(using: &random)! }

@@ -1,11 +1,12 @@
 import Glibc
+import Seeds
 import Simulator
 import Testing
 
 @Suite("Random histories of one gateway")
 struct SiteTests {
-    /// `COVEY_SEEDS=5000 swift test -c release` runs more seeds than a normal build has time for.
-    private static let seeds = getenv("COVEY_SEEDS").flatMap { UInt64(String(cString: $0)) } ?? 40
+    /// `COVEY_SEEDS=5000 COVEY_BUILD=optimized swift test -c release` runs more seeds.
+    private static let lastSeed = getenv("COVEY_SEEDS").flatMap { UInt64(String(cString: $0)) } ?? 40
 
     private func oneGateway(seconds: Int64? = nil, everyStep: Bool = false) -> RunOptions {
         var options = RunOptions()
@@ -17,7 +18,7 @@ struct SiteTests {
 
     @Test(
         "No history violates a property, and all surviving readings reach the sinks",
-        arguments: 1...seeds)
+        arguments: seeds(1...lastSeed))
     func history(seed: UInt64) {
         #expect(History.run(seed: seed, options: oneGateway(everyStep: seed.isMultiple(of: 4))).failures.isEmpty)
     }

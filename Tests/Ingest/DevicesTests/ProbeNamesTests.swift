@@ -2,6 +2,7 @@ import Decoders
 import Devices
 import Environment
 import Model
+import Seeds
 import Testing
 
 /// A Tasmota with DS18B20 probes. Each probe's temperature is its place in the alphabet, so that values show their
@@ -161,7 +162,7 @@ import Testing
         #expect(device.send(#"{"sensor1":\#(boiler)}"#).last == "sensor2.temp=61.5" && missing == ["sensor1"])
     }
 
-    @Test(arguments: 1...200 as ClosedRange<UInt64>)
+    @Test(arguments: seeds(1...200))
     mutating func `no value enters the series of another probe that is present`(seed: UInt64) {
         var random = SeededRandom(seed: seed)
         if Bool.random(using: &random) { device.kind = .json }

@@ -3,6 +3,7 @@ import Environment
 import History
 import LogFormat
 import Model
+import Seeds
 import Synchronization
 import RingLog
 import Testing
@@ -112,7 +113,7 @@ private final class RandomHistory {
 }
 
 @Suite struct EqualAnswerTests {
-    @Test(arguments: 1...8 as ClosedRange<UInt64>)
+    @Test(arguments: seeds(1...8))
     func `the index changes no answer, through power cuts, late readings, clocks, copies, eviction and damage`(
         seed: UInt64
     ) throws {

@@ -3,6 +3,7 @@ import Environment
 import LogFormat
 import Model
 import RingLog
+import Seeds
 import Statistics
 import Testing
 
@@ -162,7 +163,7 @@ private final class RandomSite {
 }
 
 @Suite struct EqualSummaryTests {
-    @Test(arguments: 1...6 as ClosedRange<UInt64>)
+    @Test(arguments: seeds(1...6))
     func `summaries answer as the readings do, through late readings, takeovers, power cuts, eviction and new boards`(
         seed: UInt64
     ) async throws {

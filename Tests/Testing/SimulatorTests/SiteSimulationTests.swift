@@ -1,8 +1,9 @@
+import Seeds
 import SiteSimulator
 import Testing
 
 @Suite struct SiteSimulationTests {
-    @Test(arguments: 1...20 as ClosedRange<UInt64>)
+    @Test(arguments: seeds(1...20))
     func `a history keeps all properties`(seed: UInt64) {
         #expect(SiteSimulation.run(seed: seed).violation == nil)
     }

@@ -4,6 +4,7 @@ import Devices
 import Environment
 import GPIOLines
 import Model
+import Seeds
 import Settings
 import TOMLConfiguration
 import Testing
@@ -52,7 +53,8 @@ import Testing
     }
 
     /// Brokers are not trusted: anybody may publish there.
-    @Test(arguments: 0..<200) func `whatever a broker publishes, the configuration has no faults`(seed: UInt64) throws {
+    @Test(arguments: seeds(0...199))
+    func `whatever a broker publishes, the configuration has no faults`(seed: UInt64) throws {
         // The last one publishes as much as is considered.
         let most = seed == 199 ? 20_000 : 60
         var random = SeededRandom(seed: seed)
