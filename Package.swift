@@ -359,9 +359,9 @@ addFolder(
         module(
             "GatewaySetup",
             [
-                "Catalogue", "ConnectorKit", "Decoders", "Devices", "Drivers", "Duties", "GatewayCore", "MQTTLink",
-                "Model",
-                "Outputs", "Replication", "RingLog", "Rules", "Settings", "SharedFeeds", "TOMLConfiguration", "Uploads",
+                "Catalogue", "Commands", "ConnectorKit", "Decoders", "Devices", "Drivers", "Duties", "Environment",
+                "GatewayCore", "MQTTLink", "Model", "Outputs", "Replication", "RingLog", "Rules", "Settings",
+                "SharedFeeds", "TOMLConfiguration", "Uploads",
             ], small),
         module(
             "GatewayStatus",

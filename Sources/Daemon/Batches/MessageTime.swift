@@ -88,3 +88,22 @@ extension [MessageTime] {
             hasBacklog: contains { $0.isQueued })
     }
 }
+
+extension LinkBatch {
+    /// Returns a time since which the broker has run; `nil` if no stamp has shown one. A stamp says since when its
+    /// broker has counted the topic. A queued one may be of an earlier run.
+    ///
+    /// - Parameter known: The result for the earlier batches of the connection.
+    package func runningSince(times: [MessageTime], known: Timestamp?) -> Timestamp? {
+        var earliest: Timestamp?
+        for (index, time) in times.enumerated() where time.delay != nil && !messages[index].isQueued {
+            guard let stamp = messages[index].stamp?.stamp else { continue }
+            let counted = max(0, stamp.uptime * 1000 - Int64(clamping: stamp.birth))
+            let since = time.timestamp.earlier(by: Microseconds(counted))
+            if earliest.map({ since.uptime < $0.uptime }) ?? true { earliest = since }
+        }
+        guard let earliest, let known else { return earliest ?? known }
+        // The times of two messages of one topic differ by a rounding error.
+        return earliest.uptime.rawValue + 1_000_000 < known.uptime.rawValue ? earliest : known
+    }
+}

@@ -2,6 +2,7 @@
 package import Decoders
 package import Devices
 import Drivers
+package import MQTTLink
 package import Model
 import Outputs
 package import SharedFeeds
@@ -121,5 +122,16 @@ extension GatewayConfiguration {
         }
         var readers = TopicRouter(routes: routes, roster: DeviceRegistry())
         return catalog.feeds.filter { readers.routes(matching: $0.topic).isEmpty }
+    }
+}
+
+extension GatewayConfiguration {
+    /// The commit window is the shortest of the broker's devices, those that are not announced yet included.
+    package func ingestSettings(of broker: BrokerConfiguration) -> BrokerSettings {
+        let windows = devices.compactMap { device -> Duration? in
+            guard let source = device.mqtt, source.broker == broker.feed else { return nil }
+            return device.commitWindow
+        }
+        return settings(of: broker, commitWindow: windows.min() ?? storage.commitWindow)
     }
 }

@@ -67,3 +67,30 @@ extension StreamCounts {
         received = rejected.total + dropped.total
     }
 }
+
+extension StoredDevice {
+    package init(_ device: DeviceID, in core: GatewayCore, includingCopies: Bool) {
+        self.init(
+            readings: core.newestReadings(of: device, includingCopies: includingCopies),
+            types: core.types(of: device, includingCopies: includingCopies))
+    }
+}
+
+extension RingLog {
+    /// The time since the newest reading; `nil` if there is none, or if the clock is not trusted.
+    package func away(until now: Timestamp) -> Duration? {
+        guard now.isTrusted, let newest = inventory.newest, newest <= now.wall else { return nil }
+        return .milliseconds(now.wall.rawValue - newest.rawValue)
+    }
+}
+
+extension SeriesInUse {
+    package init(in core: GatewayCore, users: ConfiguredUsers) {
+        var stored: [DeviceID: [String: UnixTime]] = [:]
+        for reading in (core.latest.allEntries + core.copiedLatest.allEntries).map(\.stored.reading) {
+            let time = core.ring.clock.time(of: reading.timestamp).time
+            stored[reading.series.device, default: [:]].merge([reading.series.metric: time], uniquingKeysWith: max)
+        }
+        self.init(stored: stored, users: users)
+    }
+}

@@ -144,3 +144,13 @@ func readTextFile(_ path: String, limit: Int) -> [UInt8]? {
     }
     return Array(bytes[..<filled])
 }
+
+extension BrokerSettings {
+    /// Returns `true` if a link may ask for the retained messages again. A poor link must not carry them after each of
+    /// its failures.
+    ///
+    /// - Parameter number: Counts the connections of the link from 1.
+    package func affordsRetained(atConnection number: UInt64) -> Bool {
+        number <= 1 || ["localhost", "127.0.0.1", "::1"].contains(host)
+    }
+}

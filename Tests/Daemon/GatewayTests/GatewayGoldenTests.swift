@@ -1,6 +1,7 @@
 import Catalogue
 import Duties
 import Environment
+import GatewaySetup
 import Model
 import Rules
 import Settings

@@ -1,4 +1,5 @@
 import Environment
+import GatewaySetup
 import GatewayStatus
 import Catalogue
 import APIDocuments

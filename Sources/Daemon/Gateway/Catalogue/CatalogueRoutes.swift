@@ -1,5 +1,6 @@
 import APIDocuments
 import Catalogue
+import GatewaySetup
 import HTTPAPI
 import GatewayCore
 import GatewayStatus

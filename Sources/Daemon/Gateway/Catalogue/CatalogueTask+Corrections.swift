@@ -1,4 +1,5 @@
 import Catalogue
+import GatewaySetup
 import HTTPAPI
 import GatewayCore
 import Logging

@@ -1,3 +1,4 @@
+import GatewaySetup
 import Membership
 import TOMLConfiguration
 import Supervision

@@ -69,55 +69,7 @@ final class SharedCatalogue: Sendable {
     }
 }
 
-extension GatewayContext {
-    /// With what the present configuration says.
-    var catalogue: Catalogue {
-        var catalogue = sharedCatalogue.catalogue
-        catalogue.configured = { [configuration, directory] series in
-            guard series.device != .derived || directory[.derived] != nil else {
-                return configuration.traits(ofDerived: series)
-            }
-            return configuration.elements(of: series.device, in: directory).reduce(SeriesTraits()) {
-                $0.over($1.policy.traits).over($1.rules.traits(ofStored: series.metric))
-            }
-        }
-        return catalogue
-    }
-
-    /// The gateway whose hardware a device is; `nil` if it is the same device whichever gateway has stored its
-    /// readings.
-    func board(of device: DeviceID, storedBy owner: LogOwners.Owner) -> String? {
-        let isCommon =
-            configuration.site != nil ? names.isCommon(device, storedBy: owner.name) : isOfSharedBroker(device)
-        if isCommon { return nil }
-        return owner.name.isEmpty ? owner.node.description : owner.name
-    }
-
-    func isOfSharedBroker(_ device: DeviceID) -> Bool {
-        let brokers = sharedCatalogue.sharedBrokers
-        return !brokers.isEmpty
-            && configuration.elements(of: device, in: directory).contains { $0.isRead(from: brokers) }
-    }
-
-    /// The owners of the ring's logs, also those that the cluster has forgotten.
-    func owners(of core: GatewayCore, node: NodeID) -> LogOwners {
-        core.owners(node: node, name: names.gateway).naming(sharedCatalogue.declarations.gateways)
-    }
-}
-
-extension GatewayConfiguration {
-    /// The element of a device, or all that fit if this gateway has not met it.
-    func elements(of device: DeviceID, in directory: DeviceDirectory) -> [DeviceConfiguration] {
-        elements(of: directory[device]?.pattern ?? device.rawValue)
-    }
-
-    /// A difference of meters may fall, and so may the energy of a power that can be negative.
-    fileprivate func traits(ofDerived series: Series) -> SeriesTraits {
-        switch monitoring.derived.first(where: { $0.name == series.metric })?.function {
-        case .energy: SeriesTraits(kind: .netCounter)
-        case .sum, nil: SeriesTraits()
-        case .difference, .mean, .min, .max:
-            SeriesTraits(kind: SeriesMeaning(of: series).kind.isCounter ? .netCounter : nil)
-        }
-    }
+extension GatewayContext: GatewayKnowledge {
+    var sharedBrokers: Set<String> { sharedCatalogue.sharedBrokers }
+    var storedCatalogue: Catalogue { sharedCatalogue.catalogue }
 }

@@ -1,6 +1,7 @@
 import APIDocuments
 import Commands
 import Devices
+import GatewaySetup
 import GatewayStatus
 import MQTTLink
 import Model

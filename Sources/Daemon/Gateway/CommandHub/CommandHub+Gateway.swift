@@ -1,5 +1,6 @@
 import GatewayCore
 import GatewayLog
+import GatewaySetup
 import Logging
 import MQTTLink
 import Posix

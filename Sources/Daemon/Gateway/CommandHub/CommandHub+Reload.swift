@@ -1,6 +1,7 @@
 import Commands
 import ConnectorKit
 import Drivers
+import GatewaySetup
 import Logging
 import MQTTLink
 import Rules

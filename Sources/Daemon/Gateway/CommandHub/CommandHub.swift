@@ -1,6 +1,7 @@
 import APIDocuments
 import ClusterLink
 import Commands
+import GatewaySetup
 import HTTPAPI
 import Devices
 import Drivers

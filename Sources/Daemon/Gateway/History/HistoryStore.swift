@@ -1,4 +1,5 @@
 import Catalogue
+import GatewaySetup
 import GatewayStatus
 import Logging
 import APIDocuments

@@ -10,7 +10,7 @@ import TOMLConfiguration
 
 /// All devices of this gateway, configured and discovered ones. The broker feeds, the intake and the HTTP API share
 /// it.
-final class DeviceDirectory: Sendable {
+final class DeviceDirectory: DeviceElements {
     struct Entry: Sendable {
         let device: Device
         /// Its name in the configuration.
@@ -66,6 +66,10 @@ final class DeviceDirectory: Sendable {
         // Names are much cheaper to sort than entries.
         return present.keys.sorted().compactMap { id in present[id].map { (id, $0.entry) } }
     }
+
+    var elements: [(id: DeviceID, pattern: String)] { all.map { ($0.id, $0.entry.pattern) } }
+
+    func element(of device: DeviceID) -> String? { self[device]?.pattern }
 
     /// Returns the device with this name, and makes it if there is none. The caller has added the name to the roster
     /// before.
@@ -181,13 +185,5 @@ extension DeviceDirectory.Entry {
         self.init(
             device: device, driver: configured.source.name, window: configured.commitWindow,
             pattern: configured.id)
-    }
-}
-
-extension StoredDevice {
-    init(_ device: DeviceID, in core: GatewayCore, includingCopies: Bool) {
-        self.init(
-            readings: core.newestReadings(of: device, includingCopies: includingCopies),
-            types: core.types(of: device, includingCopies: includingCopies))
     }
 }

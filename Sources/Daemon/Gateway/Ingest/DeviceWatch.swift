@@ -1,3 +1,4 @@
+import GatewaySetup
 import KeyValue
 import Logging
 import GatewayLog
@@ -83,35 +84,15 @@ struct DeviceWatch: Sendable {
 
     private func exchangeEnds() async {
         let changes = Changes(of: [context.core.gossipChanges], pause: Self.pause, clock: clock)
-        var known: Set<ValueEnd> = []
-        var saved = SavedValueEnds(store: store).all
+        var exchange = EndExchange(saved: SavedValueEnds(store: store).all)
         while await changes.next() {
-            await publishSavedEnds(&saved)
-            await passOnEndsOfPeers(&known)
+            let due = exchange.takeSaved(at: clock.timestamp)
+            if !due.isEmpty { await context.core.handle(.valuesEnded(due)) }
+            let new = exchange.news(among: await context.core.read { $0.endsOfPeers.map(\.end) })
+            for end in new { await context.directory[end.device]?.device.endedOnPeer(end) }
+            // The gateway that has got one of the site's ends forgets it when it restarts.
+            let ofSite = new.filter { context.names.isOfSite($0.device) }
+            if !ofSite.isEmpty { await record(ofSite) }
         }
-    }
-
-    /// Publishes the ends from before the start, because a peer that joins later would otherwise use those values. An
-    /// end stays in `saved` while a wrong clock could put new readings before it.
-    private func publishSavedEnds(_ saved: inout [ValueEnd]) async {
-        let now = clock.timestamp
-        let firstDue = saved.partition { now.isTrusted || $0.timestamp.boot == now.boot }
-        guard firstDue < saved.count else { return }
-        let due = Array(saved[firstDue...])
-        saved.removeLast(due.count)
-        await context.core.handle(.valuesEnded(due))
-    }
-
-    /// - Parameter known: Those that were passed on already.
-    private func passOnEndsOfPeers(_ known: inout Set<ValueEnd>) async {
-        let present = Set(await context.core.read { $0.endsOfPeers.map(\.end) })
-        let new = present.subtracting(known)
-        known.formUnion(new)
-        // Ends that are no longer published need no memory. Any that returns is only passed on again.
-        if known.count > 2 * present.count + Limits.devices { known = present }
-        for end in new { await context.directory[end.device]?.device.endedOnPeer(end) }
-        // The gateway that has got one of the site's ends forgets it when it restarts.
-        let ofSite = new.filter { context.names.isOfSite($0.device) }
-        if !ofSite.isEmpty { await record(Array(ofSite)) }
     }
 }

@@ -326,11 +326,3 @@ struct Assembly {
         return subscriptions
     }
 }
-
-extension RingLog {
-    /// The time since the newest reading; `nil` if there is none, or if the clock is not trusted.
-    fileprivate func away(until now: Timestamp) -> Duration? {
-        guard now.isTrusted, let newest = inventory.newest, newest <= now.wall else { return nil }
-        return .milliseconds(now.wall.rawValue - newest.rawValue)
-    }
-}

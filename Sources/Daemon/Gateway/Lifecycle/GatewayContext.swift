@@ -1,5 +1,6 @@
 import Environment
 import GatewayLog
+import GatewaySetup
 import HTTPClient
 import Logging
 import Model

@@ -26,8 +26,6 @@ actor RuleRunner {
     /// The engine answers a ticket earlier, unless its task has ended.
     private static let answerLimit = Duration.seconds(10)
     private static let pollInterval: Duration = .seconds(1)
-    /// One answer serves all series of a device that are asked within this time.
-    private static let sharedAnswerTime: Duration = .milliseconds(900)
     private static let signInterval: Duration = .seconds(60)
     private static let setpointInterval = Duration.milliseconds(250)
 
@@ -57,8 +55,7 @@ actor RuleRunner {
     private var commandDuties: [String: DutyID] = [:]
     private var delegated: Set<String> = []
     private var setpoints: [String: String] = [:]
-    /// When the recent questions to sensors were sent, by their topics and payloads.
-    private var questions: [[UInt8]: Duration] = [:]
+    private var requests: SensorRequests = SensorRequests()
     private var gaps: BrokerGaps = BrokerGaps()
     private var lastLookForSigns: Duration = .zero
     private let isInCrashLoop: Bool
@@ -230,12 +227,10 @@ actor RuleRunner {
         await define()
         readSetpoints()
         let isAlone = site.duties.machine.presentPeers.isEmpty
-        var gaps = gaps
-        // Peers have heard what this gateway has missed of a common series.
-        let news = await gaps.news(site, ring.links) { [rules] in
-            !isAlone && (rules.isSite || rules.isOfSharedBroker($0))
-        }
-        self.gaps = gaps
+        let links = await ring.looks
+        let news = gaps.news(
+            of: links, holders: site.address.holders, in: context, rules: rules, isAlone: isAlone,
+            now: context.clock.now, at: context.clock.timestamp)
         if !news.isEmpty { step(.inputs(news)) }
         await lookForSignsOfLife()
         // There is no virtual IP whose clients could be asked.
@@ -287,7 +282,6 @@ actor RuleRunner {
     /// Gives the engine the present rules, if they have changed.
     private func define() async {
         let names = context.names
-        let directory = context.directory
         var revision: Int { names.revision + context.sharedCatalogue.revision + context.live.adjustmentRevision }
         guard defined?.edition != context.live.edition || defined?.names != revision else { return }
         names.update(context.configuration)
@@ -296,35 +290,14 @@ actor RuleRunner {
         let digest = Adjustment.digest(of: context.live.adjustments)
         let configuration = context.live.adjusted
         let brokers = context.sharedCatalogue.sharedBrokers
-        var rules = configuration.ruleSet(sharing: brokers)
-        let isShared: @Sendable (DeviceID) -> Bool = { device in
-            !brokers.isEmpty && configuration.elements(of: device, in: directory).contains { $0.isRead(from: brokers) }
-        }
-        rules.isOfSharedBroker = isShared
+        var rules = context.ruleSet(of: configuration, sharing: brokers)
         let snapshot = await ring.snapshot { [rules] in rules.isCommon($0) }
         // Another task may have done it meanwhile.
         if let defined, defined >= version { return }
         defined = version
         rules.adopt(context.catalogue)
-        rules.adopt(notifiersOfPeers: names.notifiersOfPeers.all, defaults: names.notifiersOfPeers.defaults)
         rules.isInCrashLoop = isInCrashLoop
         rules.adjustmentDigest = digest
-        rules.isOfSite = { names.isOfSite($0) }
-        rules.exists = { [isSite = rules.isSite] source in
-            let device = source.series.device
-            if isSite { return names.exists(device, on: source.board) }
-            return source.board == nil && (device == .derived || directory[device] != nil || isShared(device))
-        }
-        let element: @Sendable (String) -> String = { name in
-            DeviceID(validating: name).flatMap { directory[$0]?.pattern } ?? name
-        }
-        rules.canAsk = { series in
-            let id = element(series.device.rawValue)
-            return configuration.possibleReaders(of: id).contains(where: \.hasDriver)
-                || !configuration.questions(for: series, readAs: id, at: UnixTime(0)).isEmpty
-        }
-        rules.route = { configuration.route(of: element($0)) }
-        rules.bridge = { configuration.bridge(of: element($0))?.rawValue }
         self.rules = rules
         if exchange(&sharedBrokers, with: brokers) != brokers { site.reconfigure() }
         stateKeys = rules.stateKeys
@@ -384,20 +357,12 @@ actor RuleRunner {
 
     private func ask(for series: Series) {
         let configuration = context.configuration
-        let now = context.clock.uptime
-        questions = questions.filter { now - $0.value < Self.sharedAnswerTime }
-        // Questions of one second are equal.
-        let time = UnixTime(context.clock.timestamp.wall.rawValue / 1000 * 1000)
         let device = context.directory[series.device]
         let id = device?.pattern ?? series.device.rawValue
         if configuration.possibleReaders(of: id).contains(where: { $0.hasDriver && $0.source.name == device?.driver }) {
             context.directory.questions(to: id).offer(true)
         }
-        for (question, broker) in configuration.questions(for: series, readAs: id, at: time) {
-            let key = question.topic.utf8 + question.payload
-            guard questions[key] == nil, configuration.brokers.contains(where: { $0.name == broker && $0.publish })
-            else { continue }
-            questions[key] = now
+        for (question, broker) in requests.messages(for: series, in: context, at: context.clock.timestamp) {
             context.publishers[broker]?.sendOnce(topic: question.topic, payload: question.payload)
         }
     }

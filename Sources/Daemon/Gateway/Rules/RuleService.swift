@@ -101,13 +101,7 @@ final class RuleService: Sendable {
     /// start.
     func reconfigure() -> (stopped: [String], started: [Notifier]) {
         let configuration = context.configuration
-        // The rules of any peer may read this gateway's series.
-        let watchesDevices = configuration.devices.contains {
-            !$0.protections.comparisons.isEmpty || $0.policy.expectedInterval != nil
-        }
-        inbox.isOpen.store(
-            configuration.monitoring.hasRules || watchesDevices || configuration.site != nil
-                || configuration.cluster != nil, ordering: .relaxed)
+        inbox.isOpen.store(configuration.needsRuleInputs, ordering: .relaxed)
         let old = notifiers
         var changed: [Notifier] = []
         let new = configuration.monitoring.notifiers.map { settings in

@@ -1,3 +1,4 @@
+import GatewaySetup
 import HTTPAPI
 import Environment
 import GatewayCore

@@ -1,4 +1,5 @@
 import Environment
+import GatewaySetup
 import TOMLConfiguration
 import Supervision
 import Duties

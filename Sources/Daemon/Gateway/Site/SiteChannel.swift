@@ -1,3 +1,4 @@
+import GatewaySetup
 /// The channels of ``PeerChannels`` that a site uses. Raw values are part of the protocol.
 enum SiteChannel: String, Sendable {
     /// Reports of ``DutyMachine``.

@@ -1,6 +1,7 @@
 import Environment
 import GatewayCore
 import GatewayLog
+import GatewaySetup
 import SavedFiles
 import Supervision
 import TOMLConfiguration

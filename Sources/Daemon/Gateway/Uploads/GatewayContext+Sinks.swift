@@ -115,46 +115,13 @@ extension GatewayContext {
         peerValues.values.merged(with: core.copiedLatest.allEntries, matching: [], values: 0, clock: core.ring.clock)
     }
 
-    /// See ``GatewayCore/newestValues(among:owners:isOfSite:)``. Retired devices are left out, and so is the last value
-    /// in a unit that a series no longer has.
+    /// See ``GatewayKnowledge/newestValues(among:of:node:)``.
     ///
     /// - Parameter entries: `nil` for all series.
     func newestValues(of core: GatewayCore, among entries: [LatestTable.Entry]? = nil, node: NodeID? = nil)
         -> [NewestValue]
     {
-        // Without a name, each gateway has its own series.
-        let isNamed = names.name != nil
-        let retirements = sharedCatalogue.retirements
-        let owners = owners(of: core, node: node ?? NodeID(high: 0, low: 0))
-        // A new board never learns which devices a dead gateway had.
-        let forgotten = Set(owners.forgotten.map(\.name))
-        let values = core.newestValues(
-            among: (entries ?? core.latest.allEntries + entriesOfPeers(core)).filter {
-                !retirements.contains($0.stored.reading.series.device)
-            },
-            owners: owners,
-            isOfSite: { device, owner in
-                guard isNamed else { return false }
-                return forgotten.contains(owner)
-                    ? names.isCommon(device, storedBy: owner) : names.isOfSite(device, storedBy: owner)
-            })
-        return Self.withoutFormerUnits(values, clock: core.ring.clock)
-    }
-
-    private static func withoutFormerUnits(_ values: [NewestValue], clock: ClockTable) -> [NewestValue] {
-        func name(_ value: NewestValue) -> Series {
-            Series(device: value.reading.series.device, metric: value.reading.series.metric)
-        }
-        func time(_ value: NewestValue) -> UnixTime { clock.time(of: value.reading.timestamp).time }
-        let byName = Dictionary(grouping: values.filter { $0.reading.series.unit != nil }, by: name)
-        guard byName.values.contains(where: { $0.count > 1 }) else { return values }
-        return values.filter { value in
-            !(byName[name(value)] ?? []).contains { other in
-                let units = (from: value.reading.series.unit, to: other.reading.series.unit)
-                return units.from != units.to && UnitConversion(from: units.from, to: units.to) != nil
-                    && (value.isOfSite ? other.isOfSite : other.owner == value.owner) && time(other) > time(value)
-            }
-        }
+        newestValues(among: entries ?? core.latest.allEntries + entriesOfPeers(core), of: core, node: node)
     }
 
     /// The newest reading of each series that carries the site's name.
@@ -170,14 +137,7 @@ extension GatewayContext {
         }
     }
 
-    /// The newest reading of each series and gateway that this ring has.
     func latestOfAll() async -> [(item: NativeBatch.Item, gateway: String, hasEnded: Bool)] {
-        let core = await self.core.read { $0 }
-        let values = core.newestValues(
-            among: core.latest.allEntries + core.copiedLatest.allEntries,
-            owners: owners(of: core, node: NodeID(high: 0, low: 0)), isOfSite: { _, _ in false })
-        return values.map {
-            (NativeBatch.Item($0.entry.stored, clock: core.ring.clock), $0.owner.name, $0.endedAt != nil)
-        }
+        latestOfAll(in: await core.read { $0 })
     }
 }

@@ -1,4 +1,5 @@
 import GatewayCore
+import GatewaySetup
 import Model
 import RingLog
 

@@ -1,6 +1,7 @@
 import ConnectorKit
 import Environment
 import GatewayCore
+import GatewaySetup
 import GatewayStatus
 import LogFormat
 import Model

@@ -1,4 +1,5 @@
 import Devices
+import GatewaySetup
 import GatewayStatus
 import Catalogue
 import GatewayCore

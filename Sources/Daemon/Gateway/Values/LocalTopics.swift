@@ -1,5 +1,6 @@
 import ConnectorKit
 import GatewayCore
+import GatewaySetup
 import MQTTLink
 import Model
 import RingLog

@@ -1,3 +1,4 @@
+import GatewaySetup
 import Supervision
 import Catalogue
 import Duties

@@ -64,7 +64,7 @@ package struct DeviceProblems: Sendable {
         Set((unreadable + rejected + failedLoops).map(\.device))
     }
 
-    var conditions: [Condition] { conditionsOfMessages + conditionsOfNames }
+    package var conditions: [Condition] { conditionsOfMessages + conditionsOfNames }
 
     private var conditionsOfNames: [Condition] {
         missingProbes.conditions(.probeMissing, others: { "\($0) more devices miss a probe" }) { device, probes in

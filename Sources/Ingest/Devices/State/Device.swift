@@ -55,16 +55,9 @@ package actor Device {
     private func recall(for messages: [RoutedMessage], _ stored: @Sendable (DeviceID) async -> StoredDevice) async
         -> [Reading]?
     {
-        if state.needsRecall(for: messages) {
-            await probeMemory?.load()
-            let device = await stored(id)
-            state.recall(device, for: messages)
-        }
-        if state.needsClock(for: messages) {
-            let readings = await stored(id).readings
-            state.recallClock(readings)
-        }
-        return state.needsNewestReadings(for: messages) ? await stored(id).readings : nil
+        if state.needsRecall(for: messages) { await probeMemory?.load() }
+        let device = await stored(id)
+        return state.prepare(for: messages, with: device)
     }
 
     /// See ``DeviceState/process(samples:now:)``.

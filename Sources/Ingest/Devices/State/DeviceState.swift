@@ -91,8 +91,15 @@ package struct DeviceState: Sendable {
     /// `true` if these messages need the device's stored readings, for any of the three reasons below.
     ///
     /// It changes nothing. Without `mutating`, an actor would copy this whole state for each message.
-    mutating func needsStoredReadings(for messages: [RoutedMessage]) -> Bool {
+    package mutating func needsStoredReadings(for messages: [RoutedMessage]) -> Bool {
         needsRecall(for: messages) || needsClock(for: messages) || needsNewestReadings(for: messages)
+    }
+
+    /// Recalls what these messages need. Returns the readings with which they must be compared, if any.
+    package mutating func prepare(for messages: [RoutedMessage], with stored: StoredDevice) -> [Reading]? {
+        if needsRecall(for: messages) { recall(stored, for: messages) }
+        if needsClock(for: messages) { recallClock(stored.readings) }
+        return needsNewestReadings(for: messages) ? stored.readings : nil
     }
 
     /// `true` if ``recall(_:for:)`` should come before these messages.

@@ -170,9 +170,7 @@ extension IngestSession {
     /// does not affect the others.
     private func subscribe(_ filters: [String], _ connection: Connection) {
         let identifier = filters.count == 1 ? classifier.identifier(of: filters[0]) : nil
-        // A poor link must not carry them after each of its failures.
-        let isCheap = link.status.connects <= 1 || ["localhost", "127.0.0.1", "::1"].contains(link.settings.host)
-        let wantsRetained = link.repeatsRetained && isCheap
+        let wantsRetained = link.repeatsRetained && link.settings.affordsRetained(atConnection: link.status.connects)
         switch connection.subscribe(filters, identifier: identifier, wantsRetained: wantsRetained) {
         case .success(let messageID): subscriptions.sent(filters, messageID: messageID)
         case .failure(let failure):

@@ -1,6 +1,7 @@
 import Commands
 import Devices
 import Environment
+import GatewaySetup
 import MQTTLink
 import Model
 import OutputService
@@ -37,31 +38,21 @@ extension OutputDriver: Actuator {
     }
 }
 
-/// A device with a command topic. It confirms a command by reporting the expected state after it, or by its answer.
+/// The shell of ``MQTTRelay``.
 final class MQTTActuator: Actuator {
-
-    private struct State {
-        var awaited: (ticket: UInt64, state: String)?
-        var isOffline = false
-    }
-
     let output: MQTTOutput
     let link: PublishLink
-    /// A timer that Covey has never set is the owner's, and stays.
-    private let hasHadTimer: Bool
-    private let state = Mutex(State())
+    private let relay: Mutex<MQTTRelay>
 
     /// - Parameter earlier: That of the device before a reload.
     init(_ output: MQTTOutput, link: PublishLink, after earlier: MQTTActuator?) {
-        let isSameRelay = earlier?.output.relayIdentity == output.relayIdentity
-        hasHadTimer = output.deadManTimer != nil || isSameRelay && earlier?.hasHadTimer == true
+        relay = Mutex(MQTTRelay(output, after: earlier?.relay.withLock(\.self)))
         self.output = output
         self.link = link
     }
 
     var timeout: Duration { output.timeout }
-
-    var remark: String? { state.withLock { $0.isOffline } ? "it is offline" : nil }
+    var remark: String? { relay.withLock { $0.remark } }
 
     func check(_ command: Command) throws(CommandRefusal) {
         _ = try output.message(verb: command.verb, argument: command.argument)
@@ -73,97 +64,26 @@ final class MQTTActuator: Actuator {
         }
     }
 
-    /// Shelly's firmware keeps ids as signed numbers of 32 bits.
-    private static func request(of ticket: UInt64) -> UInt32 { UInt32(ticket & 0x7FFF_FFFF) }
-
     func send(_ command: Command, ticket: UInt64, before: MonotonicInstant) -> Bool {
-        guard
-            let message = try? output.message(
-                verb: command.verb, argument: command.argument, request: Self.request(of: ticket))
-        else { return false }
-        state.withLock { $0.awaited = (ticket, message.state) }
-        return publish(message, isOn: level(after: command) == true, before: before)
+        let messages = relay.withLock { $0.command(command.verb, argument: command.argument, ticket: ticket) }
+        return messages.map { publish($0, before: before) } ?? false
     }
 
-    /// Repeats `on`, and leaves a command that waits for its answer alone.
-    func renewTimer(before: MonotonicInstant) {
-        guard let message = try? output.message(verb: "on", argument: nil, request: 0) else { return }
-        _ = publish(message, isOn: true, before: before)
-    }
+    func renewTimer(before: MonotonicInstant) { _ = publish(relay.withLock { $0.timerRenewal }, before: before) }
 
     func send(_ order: TimerOrder, before: MonotonicInstant) {
-        let requests =
-            switch order {
-            case .probe: output.timerProbes
-            case .start: [output.timerStart]
-            case .cancel(let isOn): [output.timerCancellation(isOn: isOn)]
-            }
-        for case let (topic, payload)? in requests {
-            _ = link.sendOnce(topic: topic, payload: Array(payload.utf8), before: before)
-        }
-    }
-
-    private func publish(_ message: MQTTOutput.Verb, isOn: Bool, before: MonotonicInstant) -> Bool {
-        if hasHadTimer, let (topic, payload) = output.timerRemoval ?? (isOn ? output.timerSetting : nil) {
-            guard link.sendOnce(topic: topic, payload: Array(payload.utf8), before: before) else { return false }
-        }
-        return link.sendOnce(topic: output.topic, payload: Array(message.payload.utf8), before: before)
+        for message in relay.withLock({ $0.messages(for: order) }) { _ = publish([message], before: before) }
     }
 
     func askState() {
-        if let (topic, payload) = output.question { link.sendOnce(topic: topic, payload: Array(payload.utf8)) }
+        guard let question = relay.withLock({ $0.question }) else { return }
+        link.sendOnce(topic: question.topic, payload: question.payload)
     }
 
-    func receive(_ message: Message) -> [DeviceNews] {
-        // The rules must know of a trip before they see that the relay is off.
-        guard !message.isRetained else { return stateNews(in: message) }
-        let earlier: [DeviceNews?] = [
-            output.endedTrip(in: message).map { .tripEnded($0) }, output.trip(in: message).map { .tripped($0) },
-            output.hasOwnTimer(by: message).map { .timer(.own($0)) },
-            output.supportsTimer(by: message).map { .timer(.supported($0)) },
-        ]
-        return earlier.compactMap(\.self) + stateNews(in: message)
-    }
+    func receive(_ message: Message) -> [DeviceNews] { relay.withLock { $0.receive(message) } }
 
-    private func stateNews(in message: Message) -> [DeviceNews] {
-        state.withLock { state in
-            if let isOffline = output.isOffline(by: message) {
-                return exchange(&state.isOffline, with: isOffline) != isOffline || !message.isRetained
-                    ? [.presenceChanged] : []
-            }
-            // A retained state may be older than the command.
-            guard !message.isRetained else { return [] }
-            let reported = output.state(in: message)
-            let level = reported.flatMap(output.level).map { [DeviceNews.level($0)] } ?? []
-            guard let (ticket, expected) = state.awaited else { return level }
-            switch output.answer(to: Self.request(of: ticket), in: message) {
-            case .success?:
-                state.awaited = nil
-                return [.outcome(ticket: ticket, CommandOutcome(.done))]
-                    + (output.level(of: .text(expected)).map { [.level($0)] } ?? [])
-            case .failure(let refusal)?:
-                state.awaited = nil
-                return [.outcome(ticket: ticket, CommandOutcome(.failed, refusal.description))]
-            case nil:
-                guard let reported else { return [] }
-                guard MQTTOutput.isEqual(reported, to: expected) else {
-                    let text = String(decoding: reported.plainText.prefix(64), as: UTF8.self)
-                    return level + [.remark(ticket: ticket, "it reports \"\(text)\"")]
-                }
-                state.awaited = nil
-                return [.outcome(ticket: ticket, CommandOutcome(.done))] + level
-            }
-        }
+    /// Stops at the first message that the link refuses.
+    private func publish(_ messages: [Message], before: MonotonicInstant) -> Bool {
+        messages.allSatisfy { link.sendOnce(topic: $0.topic, payload: $0.payload, before: before) }
     }
-}
-
-/// What a message of a device means.
-enum DeviceNews {
-    case outcome(ticket: UInt64, CommandOutcome, awaited: CommandRefusal.MinimumTime? = nil)
-    case remark(ticket: UInt64, String)
-    case level(Bool)
-    case presenceChanged
-    case tripped(String)
-    case tripEnded(TripKind)
-    case timer(TimerNews)
 }

@@ -1,5 +1,6 @@
 import Commands
 import Environment
+import GatewaySetup
 import Model
 import OutputService
 import Outputs
@@ -146,23 +147,12 @@ final class CommandService: Sendable {
 
     func receive(_ news: DeviceNews, of device: String) {
         let (sent, plain) = state.withLock { ($0.switches[device], $0.plainSwitches[device]) }
+        for report in news.reports(sent: sent, plain: plain) { relayReports.offer((device, report)) }
         switch news {
-        case .presenceChanged: relayReports.offer((device, .presenceChanged))
-        case .tripped(let cause): relayReports.offer((device, .tripped(cause)))
-        case .tripEnded(let kind): relayReports.offer((device, .tripEnded(kind)))
-        case .timer(let news): relayReports.offer((device, .timer(news)))
-        case .level(let isOn): relayReports.offer((device, .state(isOn: isOn)))
-        case .remark(let ticket, let text):
-            if ticket == sent?.ticket { relayReports.offer((device, .refused(text))) }
-            handle(.remark(device: device, ticket: ticket, text))
-        case .outcome(let ticket, let outcome, let awaited):
-            if ticket == plain, outcome.state == .done { relayReports.offer((device, .commanded)) }
-            guard let sent, sent.ticket == ticket else {
-                return handle(.reported(device: device, ticket: ticket, outcome))
-            }
-            var report = outcome.reason.map(RelayReport.refused) ?? .state(isOn: sent.isOn)
-            if let awaited { report = .postponed("it waits for \(awaited.rawValue)") }
-            relayReports.offer((device, report))
+        case .remark(let ticket, let text): handle(.remark(device: device, ticket: ticket, text))
+        case .outcome(let ticket, let outcome, _) where ticket != sent?.ticket:
+            handle(.reported(device: device, ticket: ticket, outcome))
+        default: break
         }
     }
 

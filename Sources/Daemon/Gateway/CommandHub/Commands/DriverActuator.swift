@@ -1,6 +1,7 @@
 import Commands
 import ConnectorKit
 import Environment
+import GatewaySetup
 import Outputs
 import Synchronization
 

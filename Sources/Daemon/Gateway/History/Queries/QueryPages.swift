@@ -1,4 +1,5 @@
 import APIDocuments
+import GatewaySetup
 import HTTPAPI
 import Environment
 import GatewayCore

@@ -1,6 +1,7 @@
 import APIDocuments
 import Environment
 import Catalogue
+import GatewaySetup
 import HTTPAPI
 import GatewayCore
 import GatewayStatus

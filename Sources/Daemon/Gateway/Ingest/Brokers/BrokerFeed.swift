@@ -124,7 +124,7 @@ actor BrokerFeed {
         var surroundings = BatchPlanner.Surroundings(now: clock.now, wall: clock.timestamp.wall)
         surroundings.hasLostAddress = site?.holders.isFormer(broker) ?? false
         surroundings.isAnnouncement = isAnnouncement
-        surroundings.devices = { [directory] in directory.all.map { ($0.id, $0.entry.pattern) } }
+        surroundings.devices = { [directory] in directory.elements }
         return surroundings
     }
 
@@ -157,20 +157,9 @@ actor BrokerFeed {
         return MessageTime.all(of: batch, now: clock.now, timestamp: clock.timestamp, anchors: anchors)
     }
 
-    /// A stamp says since when its broker has counted the topic. A queued one may be of an earlier run.
     private func noteRun(of batch: LinkBatch, times: [MessageTime]) {
-        var earliest: Timestamp?
-        for (index, time) in times.enumerated() where time.delay != nil && !batch.messages[index].isQueued {
-            guard let stamp = batch.messages[index].stamp?.stamp else { continue }
-            let counted = max(0, stamp.uptime * 1000 - Int64(clamping: stamp.birth))
-            let since = time.timestamp.earlier(by: Microseconds(counted))
-            if earliest.map({ since.uptime < $0.uptime }) ?? true { earliest = since }
-        }
-        guard let earliest, !hasReconnected.load(ordering: .acquiring) else { return }
-        // The times of two messages of one topic differ by a rounding error.
-        runningSince.withLock {
-            if $0.map({ earliest.uptime.rawValue + 1_000_000 < $0.uptime.rawValue }) ?? true { $0 = earliest }
-        }
+        guard !hasReconnected.load(ordering: .acquiring) else { return }
+        runningSince.withLock { $0 = batch.runningSince(times: times, known: $0) }
     }
 
     /// Processes messages that another gateway should have processed.

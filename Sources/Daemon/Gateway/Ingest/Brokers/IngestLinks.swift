@@ -347,14 +347,3 @@ extension IngestLinks.Context {
         }.includingImplied
     }
 }
-
-extension GatewayConfiguration {
-    /// The commit window is the shortest of the broker's devices, those that are not announced yet included.
-    fileprivate func ingestSettings(of broker: BrokerConfiguration) -> BrokerSettings {
-        let windows = devices.compactMap { device -> Duration? in
-            guard let source = device.mqtt, source.broker == broker.feed else { return nil }
-            return device.commitWindow
-        }
-        return settings(of: broker, commitWindow: windows.min() ?? storage.commitWindow)
-    }
-}

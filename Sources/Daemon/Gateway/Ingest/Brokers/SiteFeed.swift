@@ -1,3 +1,4 @@
+import GatewaySetup
 /// What the feed of a broker must know of the site.
 struct SiteFeed: Sendable {
     let names: SiteNames

@@ -41,12 +41,7 @@ actor TwinWatch {
         let revisions = [context.live.changes.revision, context.sharedCatalogue.revision]
         if let known, known.revisions == revisions, known.at.duration(to: now) < Self.lifetime { return known.series }
         let core = await context.core.read { $0 }
-        var stored: [DeviceID: [String: UnixTime]] = [:]
-        for reading in (core.latest.allEntries + core.copiedLatest.allEntries).map(\.stored.reading) {
-            let time = core.ring.clock.time(of: reading.timestamp).time
-            stored[reading.series.device, default: [:]].merge([reading.series.metric: time], uniquingKeysWith: max)
-        }
-        let series = SeriesInUse(stored: stored, users: await users())
+        let series = SeriesInUse(in: core, users: await users())
         known = (series, revisions, now)
         return series
     }

@@ -1,3 +1,4 @@
+import GatewaySetup
 import Supervision
 import Duties
 import Environment

@@ -1,3 +1,4 @@
+import GatewaySetup
 import Rules
 package import TOMLConfiguration
 

@@ -1,3 +1,4 @@
+import GatewaySetup
 import Glibc
 import Model
 package import Posix

@@ -1,74 +1,10 @@
-import GatewaySetup
-import Model
+// Pure.
+package import Model
 import Synchronization
-import TOMLConfiguration
-
-/// Which devices of one gateway are the site's. A reading does not say so itself, and any gateway may have to upload
-/// it.
-///
-/// The encoding is the byte 1 and ten lists of texts: `shared`, `local`, `board`, `formerBoard`, `formerSite`,
-/// `siteNames`, `notifiers`, `defaultNotifiers`, and the commands and topics of `limits`. The last six may be missing.
-struct DeviceOwnership: Hashable, Sendable {
-    /// The ids of the site file's elements whose devices are the site's, perhaps with `{device}`.
-    var shared: Set<String> = []
-    /// The same for the elements of `covey.toml`.
-    var local: Set<String> = []
-    /// The devices of its board. They may fit one of those ids, too.
-    var board: Set<String> = []
-    /// Those that it had earlier, whose readings may still wait for an upload.
-    var formerBoard: Set<String> = []
-    /// The ids of the site's elements that were renamed or removed. Their readings stay the site's.
-    var formerSite: Set<String> = []
-    /// The names that its site has had. Each of its logs records one of them.
-    var siteNames: Set<String> = []
-    /// Those of its `covey.toml`, which the site's alarms may name, and the ones for an alarm that names none.
-    var notifiers: Set<String> = []
-    var defaultNotifiers: Set<String> = []
-    /// What the brokers of its peers must refuse to sensors.
-    var limits: SensorLimits = SensorLimits()
-
-    init() {}
-
-    /// Its readings keep their names, but its devices no longer exist.
-    var afterLeaving: DeviceOwnership {
-        var rest = DeviceOwnership()
-        rest.shared = shared.union(local)
-        rest.formerBoard = formerBoard.union(board)
-        rest.formerSite = formerSite
-        rest.siteNames = siteNames
-        return rest
-    }
-
-    var encoded: [UInt8] {
-        var bytes: [UInt8] = [1]
-        let lists: [Set<String>] = [
-            shared, local, board, formerBoard, formerSite, siteNames, notifiers, defaultNotifiers,
-        ]
-        for names in lists + (limits == SensorLimits() ? [] : [limits.commands, limits.topicsOfPeers]) {
-            bytes.append(list: names.sorted()) { $0.append(text: $1) }
-        }
-        return bytes
-    }
-
-    init(encoded: [UInt8]) throws {
-        var reader = ByteReader(encoded)
-        guard try reader.byte() == 1 else { throw FormatError.invalid("format") }
-        func names() throws -> Set<String> {
-            Set(try reader.list(limit: 2 * Limits.devices, "devices") { try $0.text(limit: 1024, "device") })
-        }
-        shared = try names()
-        local = try names()
-        board = try names()
-        formerBoard = try names()
-        if !reader.isAtEnd { formerSite = try names() }
-        if !reader.isAtEnd { siteNames = try names() }
-        if !reader.isAtEnd { (notifiers, defaultNotifiers) = try (names(), names()) }
-        if !reader.isAtEnd { (limits.commands, limits.topicsOfPeers) = try (names(), names()) }
-    }
-}
+package import TOMLConfiguration
 
 /// Decides which series carry the name of the site. For any thread.
-final class SiteNames: Sendable {
+package final class SiteNames: Sendable {
     /// The ids of some elements, for a quick test of a device.
     private struct Elements {
         let ids: Set<String>
@@ -114,32 +50,32 @@ final class SiteNames: Sendable {
 
     private static let nameLimit: Int = 16
 
-    let gateway: String
-    private let directory: DeviceDirectory
+    package let gateway: String
+    let directory: any DeviceElements
     private let state = Mutex(State())
 
-    init(gateway: String, directory: DeviceDirectory) {
+    package init(gateway: String, directory: any DeviceElements) {
         self.gateway = gateway
         self.directory = directory
     }
 
     /// `nil` without `[site] name`.
-    var name: String? { state.withLock { $0.name } }
+    package var name: String? { state.withLock { $0.name } }
 
     /// Increases with each change.
-    var revision: Int { state.withLock { $0.revision } }
+    package var revision: Int { state.withLock { $0.revision } }
 
     /// What is known of this gateway and of others, by their names.
-    var ownerships: [String: DeviceOwnership] { state.withLock { $0.gateways.mapValues(\.ownership) } }
+    package var ownerships: [String: DeviceOwnership] { state.withLock { $0.gateways.mapValues(\.ownership) } }
 
     /// The notifiers in the other boards' `covey.toml`, ascending.
-    var notifiersOfPeers: (all: [String], defaults: [String]) {
+    package var notifiersOfPeers: (all: [String], defaults: [String]) {
         let peers = ownerships.filter { $0.key != gateway }.map(\.value)
         return (Set(peers.flatMap(\.notifiers)).sorted(), Set(peers.flatMap(\.defaultNotifiers)).sorted())
     }
 
     /// `nil` forgets the gateway.
-    func set(_ ownership: DeviceOwnership?, of name: String) {
+    package func set(_ ownership: DeviceOwnership?, of name: String) {
         state.withLock { state in
             guard state.gateways[name]?.ownership != ownership else { return }
             state.gateways[name] = ownership.map(Gateway.init)
@@ -148,7 +84,7 @@ final class SiteNames: Sendable {
     }
 
     /// Brings this gateway's own entry up to date.
-    func update(_ configuration: GatewayConfiguration) {
+    package func update(_ configuration: GatewayConfiguration) {
         let earlier = state.withLock { state in
             state.name = configuration.site?.name
             return state.gateways[gateway]?.ownership
@@ -175,8 +111,8 @@ final class SiteNames: Sendable {
         ownership.formerSite = Set(removed.sorted().prefix(Limits.devices))
         // During a reload, the directory still has the devices of a removed element.
         let ids = ownership.shared.union(ownership.local).union(ownership.formerSite)
-        let devices = directory.all
-        ownership.board = Set(devices.filter { !ids.contains($0.entry.pattern) }.map(\.id.rawValue))
+        let devices = directory.elements
+        ownership.board = Set(devices.filter { !ids.contains($0.pattern) }.map(\.id.rawValue))
         let former = (earlier?.board ?? []).union(earlier?.formerBoard ?? []).subtracting(devices.map(\.id.rawValue))
         ownership.formerBoard = Set(former.subtracting(ids).sorted().prefix(Limits.devices))
         set(ownership, of: gateway)
@@ -184,8 +120,8 @@ final class SiteNames: Sendable {
 
     /// - Parameter owner: The gateway that has stored the readings; `nil` for this one. The devices of one that takes
     ///   no part in the site are all its own. For one whose name is forgotten, this gateway's configuration decides.
-    func isOfSite(_ device: DeviceID, storedBy owner: String? = nil) -> Bool {
-        let element = owner ?? gateway == gateway ? directory[device]?.pattern : nil
+    package func isOfSite(_ device: DeviceID, storedBy owner: String? = nil) -> Bool {
+        let element = owner ?? gateway == gateway ? directory.element(of: device) : nil
         return state.withLock { state in
             guard let known = state.gateways[owner?.isEmpty == false ? owner ?? gateway : gateway] else { return false }
             guard let element else { return known.isOfSite(device.rawValue) }
@@ -196,15 +132,15 @@ final class SiteNames: Sendable {
 
     /// Like ``isOfSite(_:storedBy:)``, but a device of the site's file is the site's also at a gateway that has not
     /// said so.
-    func isCommon(_ device: DeviceID, storedBy owner: String) -> Bool {
+    package func isCommon(_ device: DeviceID, storedBy owner: String) -> Bool {
         isOfSite(device, storedBy: state.withLock { $0.gateways[owner] == nil } ? "" : owner)
     }
 
     /// `true` if some gateway is configured for the device.
     ///
     /// - Parameter board: The gateway whose hardware it is; `nil` for a device of the site.
-    func exists(_ device: DeviceID, on board: String?) -> Bool {
-        if board == gateway { return directory[device] != nil && !isOfSite(device) }
+    package func exists(_ device: DeviceID, on board: String?) -> Bool {
+        if board == gateway { return directory.element(of: device) != nil && !isOfSite(device) }
         return state.withLock { state in
             if let board { return state.gateways[board]?.ownership.board.contains(device.rawValue) ?? false }
             // A gateway that is away may have an older site file.
@@ -214,12 +150,12 @@ final class SiteNames: Sendable {
     }
 
     /// Returns the gateways whose own hardware has this name, ascending.
-    func boards(with device: String) -> [String] {
+    package func boards(with device: String) -> [String] {
         state.withLock { $0.gateways.filter { $0.value.ownership.board.contains(device) }.keys.sorted() }
     }
 
     /// Returns `true` for the hardware of the board that has the site's name.
-    func isOfNamesake(_ device: DeviceID) -> Bool {
+    package func isOfNamesake(_ device: DeviceID) -> Bool {
         state.withLock { state in
             guard let board = state.name.flatMap({ state.gateways[$0] })?.ownership else { return false }
             return device == .health || board.board.contains(device.rawValue)
@@ -227,7 +163,7 @@ final class SiteNames: Sendable {
     }
 
     /// The name that the site had when the log began; `nil` if it had none, or if 0.4.0 has written the log.
-    func site(of log: LogID) -> String? {
+    package func site(of log: LogID) -> String? {
         state.withLock { state in
             if let name = state.name, log.isOfSite(name) { return name }
             return state.gateways.values.flatMap(\.ownership.siteNames).first(where: log.isOfSite)
@@ -235,7 +171,7 @@ final class SiteNames: Sendable {
     }
 
     /// Gives the site's name to the batch's series that carry it.
-    func label(_ batch: inout NativeBatch) {
+    package func label(_ batch: inout NativeBatch) {
         guard let name else { return }
         let owner = batch.gateway
         batch.site = (name, Set(batch.items.map(\.series.device)).filter { isOfSite($0, storedBy: owner) })

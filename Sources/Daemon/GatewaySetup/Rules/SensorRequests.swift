@@ -4,6 +4,37 @@ import Drivers
 package import Model
 package import TOMLConfiguration
 
+/// Finds the messages that ask sensors for their values, and leaves out those that were just sent.
+package struct SensorRequests: Sendable {
+    /// One answer serves all series of a device that are asked within this time.
+    private static let sharedAnswerTime: Duration = .milliseconds(900)
+
+    /// When the recent questions were sent, by their topics and payloads.
+    private var sent: [[UInt8]: Duration] = [:]
+
+    package init() {}
+
+    /// Returns the messages to publish, each with the name of its broker.
+    package mutating func messages(for series: Series, in gateway: some GatewayKnowledge, at timestamp: Timestamp)
+        -> [(message: Message, broker: String)]
+    {
+        let configuration = gateway.configuration
+        let now = Duration.microseconds(timestamp.uptime.rawValue)
+        sent = sent.filter { now - $0.value < Self.sharedAnswerTime }
+        // Questions of one second are equal.
+        let time = UnixTime(timestamp.wall.rawValue / 1000 * 1000)
+        let id = gateway.names.directory.element(of: series.device) ?? series.device.rawValue
+        return configuration.questions(for: series, readAs: id, at: time).filter { question, broker in
+            let key = question.topic.utf8 + question.payload
+            guard sent[key] == nil, configuration.brokers.contains(where: { $0.name == broker && $0.publish }) else {
+                return false
+            }
+            sent[key] = now
+            return true
+        }
+    }
+}
+
 extension GatewayConfiguration {
     /// Returns the messages that make a device send the series, each with the name of its broker.
     ///
