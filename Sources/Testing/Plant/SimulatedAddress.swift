@@ -1,8 +1,17 @@
-import Plant
+// Pure.
+
+/// The power and the cables of a site's boards.
+package protocol BoardNetwork {
+    func hasPower(board: Int) -> Bool
+    func canSend(board: Int) -> Bool
+    func canReceive(board: Int) -> Bool
+}
+
+extension Plant: BoardNetwork {}
 
 /// keepalived on each board, as `covey init --address` sets it up: VRRP without preemption, and with a higher priority
-/// for senior holders.
-struct SimulatedAddress {
+/// for senior holders. Times are in nanoseconds.
+package struct SimulatedAddress {
     private enum State {
         /// The board is off, or has no lease.
         case fault
@@ -11,39 +20,40 @@ struct SimulatedAddress {
     }
 
     /// Three advertisements and the skew time.
-    private static let masterDownTime = 1800 * SimulatedTime.millisecond
+    private static let masterDownTime: Int64 = 1_800_000_000
     /// `garp_master_refresh`.
-    private static let refreshTime = 5 * SimulatedTime.second
+    private static let refreshTime: Int64 = 5_000_000_000
 
     private var states: [State]
     /// Until when each board may hold the address.
-    var leases: [Int64]
-    var areSenior: [Bool]
+    package var leases: [Int64]
+    package var areSenior: [Bool]
     /// The board that the ARP caches of the network have for the address.
-    private(set) var target: Int?
+    package private(set) var target: Int?
 
-    init(boards: Int) {
+    package init(boards: Int) {
         states = Array(repeating: .fault, count: boards)
         leases = Array(repeating: 0, count: boards)
         areSenior = Array(repeating: false, count: boards)
     }
 
-    func isMaster(_ board: Int) -> Bool { if case .master = states[board] { true } else { false } }
+    package func isMaster(_ board: Int) -> Bool { if case .master = states[board] { true } else { false } }
 
-    mutating func advance(in plant: Plant, now: Int64) {
+    package mutating func advance(in network: some BoardNetwork, now: Int64) {
         for board in states.indices {
-            if !plant.hasPower(board: board) { leases[board] = 0 }
+            if !network.hasPower(board: board) { leases[board] = 0 }
             let masters = states.indices.filter { other in
-                other != board && isMaster(other) && plant.canSend(board: other) && plant.canReceive(board: board)
+                other != board && isMaster(other) && network.canSend(board: other) && network.canReceive(board: board)
             }
             switch states[board] {
             case _ where leases[board] <= now: states[board] = .fault
             case .fault: states[board] = .backup(heardAt: now)
             case .backup where !masters.isEmpty: states[board] = .backup(heardAt: now)
-            case .backup(let heardAt): if now - heardAt >= Self.masterDownTime { announce(board, in: plant, now: now) }
+            case .backup(let heardAt):
+                if now - heardAt >= Self.masterDownTime { announce(board, in: network, now: now) }
             case .master where masters.contains(where: { outranks($0, board) }): states[board] = .backup(heardAt: now)
             case .master(let announcedAt):
-                if !masters.isEmpty || now - announcedAt >= Self.refreshTime { announce(board, in: plant, now: now) }
+                if !masters.isEmpty || now - announcedAt >= Self.refreshTime { announce(board, in: network, now: now) }
             }
         }
     }
@@ -54,11 +64,12 @@ struct SimulatedAddress {
     }
 
     /// A master that hears a lower one announces the address again, before TCP has repeated a packet.
-    private mutating func announce(_ board: Int, in plant: Plant, now: Int64) {
+    private mutating func announce(_ board: Int, in network: some BoardNetwork, now: Int64) {
         states[board] = .master(announcedAt: now)
         let isOutranked = states.indices.contains { other in
-            isMaster(other) && outranks(other, board) && plant.canReceive(board: other) && plant.canSend(board: other)
+            isMaster(other) && outranks(other, board) && network.canReceive(board: other)
+                && network.canSend(board: other)
         }
-        if plant.canSend(board: board), !isOutranked { target = board }
+        if network.canSend(board: board), !isOutranked { target = board }
     }
 }
