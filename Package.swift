@@ -474,6 +474,14 @@ addFolder(
         module("DiskSimulator", ["Environment", "LogFormat", "Model", "RingLog"], alwaysFast),
         module("Seeds", [], isOptimizedBuild ? [.define("OPTIMIZED")] : []),
         module("Plant", ["Environment", "Model"], fast),
+        module("Firmware", ["Model"]),
+        module(
+            "PlantSimulator",
+            [
+                "Batches", "Catalogue", "Devices", "DiskSimulator", "Drivers", "Duties", "Environment", "Firmware",
+                "GatewayCore", "GatewaySetup", "GatewayStatus", "LogFormat", "MQTTLink", "MQTTSession", "Membership",
+                "Model", "Outputs", "Plant", "RingLog", "Rules", "Settings", "SharedFeeds", "TOMLConfiguration",
+            ]),
         module("SiteSimulator", ["Duties", "Model", "SiteVersions", "StateSimulator"], fast),
         module("CommandSimulator", ["Commands", "SharedState", "StateSimulator"]),
         module(
@@ -486,6 +494,7 @@ addFolder(
         .target(name: "CTestDefaults", path: "Tests/Testing/CTestDefaults", publicHeadersPath: "."),
         tests("StructureTests", []),
         tests("LongSimulationTests", ["Simulator", "SiteSimulator", "StateSimulator"]),
+        tests("CaseTests", ["PlantSimulator"]),
         tests("PlantTests", ["Plant"]),
         tests("TestKitTests", ["TestKit"]),
         tests(
@@ -512,7 +521,10 @@ addFolder(
         program("covey-demo", ["APIDocuments", "Model", "Posix", "TestKit"]),
         program(
             "covey-sim",
-            ["CommandSimulator", "Model", "Plant", "Simulator", "SiteSimulator", "StateSimulator", argumentParser]),
+            [
+                "CommandSimulator", "Model", "Plant", "PlantSimulator", "Simulator", "SiteSimulator", "StateSimulator",
+                argumentParser,
+            ]),
         tests(
             "CommandLineTests",
             [
@@ -591,7 +603,7 @@ func removeSystemTests(keepingFolders: Bool) {
     package.targets.removeAll { systemTests.contains($0.name) || $0.name == "LongSimulationTests" }
     guard !keepingFolders else { return }
     for name in mixedTests { targetsByName[name]?.exclude = ["System"] }
-    targetsByName["SimulatorTests"]?.exclude = ["Optimized"]
+    for name in ["CaseTests", "SimulatorTests"] { targetsByName[name]?.exclude = ["Optimized"] }
 }
 
 let products = Set(package.products.map(\.name))

@@ -18,7 +18,7 @@ import tempfile
 TESTS = pathlib.Path(__file__).resolve().parents[1]
 SYSTEM_TARGETS = re.findall(r"\w+", re.search(r"let systemTests = \[(.*?)\]", (TESTS.parent / "Package.swift").read_text(), re.DOTALL)[1])
 # Each system suite is a job. So is each suite of these targets, whereas the portable tests of any other target are one job.
-SPLIT = ["SimulatorTests", "LongSimulationTests"]
+SPLIT = ["CaseTests", "SimulatorTests", "LongSimulationTests"]
 LONG = """
     LongSimulationTests CoveyNetworkTests.RandomTroubleTests CoveyNetworkTests.StarvedTests CoveyProcessTests.PortFloodTests LongStorage
     Years Devices.full_table

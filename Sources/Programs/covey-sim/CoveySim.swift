@@ -7,6 +7,7 @@ struct CoveySim: AsyncParsableCommand {
         abstract: "Simulates whole sites of gateways. One seed gives one history.",
         subcommands: [
             RunCommand.self, ReplayCommand.self, ShrinkCommand.self, PlantedCommand.self, FiguresCommand.self,
-            PowerLossCommand.self, StateCommand.self, SiteCommand.self, PlantCommand.self,
+            PowerLossCommand.self, StateCommand.self, SiteCommand.self, PlantCommand.self, CaseCommand.self,
+            SeriesCommand.self,
         ])
 }
