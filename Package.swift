@@ -495,6 +495,7 @@ addFolder(
         tests("StructureTests", []),
         tests("LongSimulationTests", ["Simulator", "SiteSimulator", "StateSimulator"]),
         tests("CaseTests", ["PlantSimulator"]),
+        tests("LiveCaseTests", ["CMosquitto", "Firmware", "Model", "PlantSimulator", "Rules", "TestKit", "covey"]),
         tests("PlantTests", ["Plant"]),
         tests("TestKitTests", ["TestKit"]),
         tests(
@@ -591,7 +592,7 @@ func withDependencies(_ names: [String]) -> Set<String> {
 /// These need root, other programs or features of the kernel.
 let systemTests = [
     "AllocationTests", "BadInputTests", "CommandProcessTests", "CoveyNetworkTests", "CoveyProcessTests",
-    "FieldCaseTests", "GPIOChipTests", "IntegrationTests", "SiteProcessTests",
+    "FieldCaseTests", "GPIOChipTests", "IntegrationTests", "LiveCaseTests", "SiteProcessTests",
 ]
 /// These keep such tests in a folder `System`.
 let mixedTests = [

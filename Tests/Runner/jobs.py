@@ -21,7 +21,7 @@ SYSTEM_TARGETS = re.findall(r"\w+", re.search(r"let systemTests = \[(.*?)\]", (T
 SPLIT = ["CaseTests", "SimulatorTests", "LongSimulationTests"]
 LONG = """
     LongSimulationTests CoveyNetworkTests.RandomTroubleTests CoveyNetworkTests.StarvedTests CoveyProcessTests.PortFloodTests LongStorage
-    Years Devices.full_table
+    Years Devices.full_table LiveCaseTests
     """.split()
 # `make drill` runs it without the runner, as it takes longer than a job may.
 DRILL = "SiteProcessTests.DrillTests"
