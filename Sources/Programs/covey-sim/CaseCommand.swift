@@ -18,7 +18,7 @@ struct CaseCommand: ParsableCommand {
         var hasFailed = false
         for story in try files.map(Case.init(path:)) {
             for variant in story.variants where variants.isEmpty || variants.contains(variant) {
-                let findings = story.run(variant, tracer: trace ? { print($0) } : nil)
+                let findings = story.run(variant, tracer: trace ? { print($0) } : nil).findings
                 print(story.name, variant.rawValue, findings.isEmpty ? "passes" : "FAILS")
                 for finding in findings { print("    " + finding) }
                 hasFailed = hasFailed || !findings.isEmpty

@@ -21,8 +21,8 @@ import Testing
     ])
     func `a planted bug breaks its case`(bug: MessageBug, name: String) throws {
         let story = try Cases.named(name)
-        #expect(story.run(.oneBoard) == [])
-        #expect(story.run(.oneBoard, bug: bug) != [])
+        #expect(story.run(.oneBoard).findings == [])
+        #expect(story.run(.oneBoard, bug: bug).findings != [])
     }
 
     @Test func `one case is one history`() throws {

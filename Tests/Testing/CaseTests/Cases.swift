@@ -29,12 +29,16 @@ enum Cases {
         }
     }
 
-    static func check(_ name: String, _ variant: Variant) throws {
-        let findings = try named(name).run(variant)
+    /// Returns what the rules have got.
+    @discardableResult
+    static func check(_ name: String, _ variant: Variant) throws -> Set<InputKind> {
+        let outcome = try named(name).run(variant)
+        let findings = outcome.findings
         if try failing()[name, default: []].contains(variant.rawValue) {
             #expect(findings != [], "\(name) passes as \(variant.rawValue): remove that from failing.txt")
         } else {
             #expect(findings == [], "covey-sim case Tests/Cases/\(name).toml --run \(variant.rawValue) --trace")
         }
+        return outcome.inputs
     }
 }

@@ -28,15 +28,24 @@ extension Case {
         return (0..<Self.mostMoments).map { distinct[$0 * (distinct.count - 1) / (Self.mostMoments - 1)] }
     }
 
-    /// Returns what the owner would find wrong.
-    package func run(_ variant: Variant, bug: MessageBug? = nil, tracer: ((String) -> Void)? = nil) -> [String] {
-        let moments = variant.undisturbed == nil ? [nil] : moments.map(Optional.some)
-        return moments.flatMap { moment in
-            let run = CaseRun(self, on: Site(self, boards: variant.boards, bug: bug, tracer: tracer))
+    package struct Outcome {
+        /// What the owner would find wrong.
+        package var findings: [String] = []
+        /// What the rules have got.
+        package var inputs: Set<InputKind> = []
+    }
+
+    package func run(_ variant: Variant, bug: MessageBug? = nil, tracer: ((String) -> Void)? = nil) -> Outcome {
+        var outcome = Outcome()
+        for moment in variant.undisturbed == nil ? [nil] : moments.map(Optional.some) {
+            let site = Site(self, boards: variant.boards, bug: bug, tracer: tracer)
+            let run = CaseRun(self, on: site)
             if let moment { run.disturb(at: moment, as: variant) }
             let prefix = moment.map { "with a \(variant.rawValue) at \($0.inSeconds) s, " } ?? ""
-            return run.finish().map { prefix + $0.description }
+            outcome.findings += run.finish().map { prefix + $0.description }
+            outcome.inputs.formUnion(site.inputs)
         }
+        return outcome
     }
 }
 

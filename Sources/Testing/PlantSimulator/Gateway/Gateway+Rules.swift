@@ -92,6 +92,7 @@ extension Gateway {
     }
 
     private func perform(_ event: RuleEngine.Event) {
+        if case .inputs(let inputs) = event { site.inputs.formUnion(inputs.map(InputKind.init)) }
         let (duties, timestamp) = (peers.duties, timestamp)
         for directive in rules.engine.step(event, duties: duties, at: timestamp) { perform(directive) }
     }
@@ -180,7 +181,7 @@ extension Gateway {
 
 extension RuleInput {
     fileprivate var summary: String {
-        guard case .stored(let reading) = self else { return String("\(self)".prefix { $0 != "(" }) }
+        guard case .stored(let reading) = self else { return "\(InputKind(self))" }
         return "\(reading.series) = \(reading.value)"
     }
 }

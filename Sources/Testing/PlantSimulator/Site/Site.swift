@@ -24,6 +24,8 @@ final class Site: BoardNetwork {
     var outages: Set<Outage> = []
     var hasWiFi: Bool = true
     var phone: [(at: Duration, members: [String: String])] = []
+    /// What the rules of any gateway have got.
+    var inputs: Set<InputKind> = []
     private let tracer: ((String) -> Void)?
 
     /// A network that is down.
