@@ -2,11 +2,15 @@ import Testing
 
 @testable import Simulator
 
+/// A seed takes another course when the simulator changes. So each kind of `options.only` must occur, except those that
+/// are there for `shaping` the site.
 @discardableResult
-func expectPass(_ seed: UInt64, _ options: RunOptions = RunOptions()) -> History {
+func expectPass(_ seed: UInt64, _ options: RunOptions = RunOptions(), shaping: [FaultKind] = []) -> History {
     let history = History.run(seed: seed, options: options)
     let words = ["covey-sim replay \(seed)"] + options.arguments
     #expect(history.failures.isEmpty, "\(words.joined(separator: " "))")
+    let missed = options.only?.kinds.filter { history.coverage[$0.rawValue] == 0 } ?? []
+    #expect(missed == shaping, "seed \(seed) no longer reaches its case")
     return history
 }
 
@@ -40,6 +44,6 @@ struct SeedTests {
         options.gateways = 5
         options.seconds = 6
         options.only = FaultSet([.datagramLoss, .datagramReorder, .slowNetwork, .sharedBroker, .routeChange])
-        expectPass(1644, options)
+        expectPass(1644, options, shaping: [.routeChange])
     }
 }

@@ -56,7 +56,7 @@ extension SeedTests {
     @Test func `boards with scattered copies wait for their receipts after a long outage`() {
         var options = RunOptions()
         options.only = FaultSet([.datagramDuplication, .rejectNew, .slowUplink])
-        expectPass(1116, options)
+        expectPass(1116, options, shaping: [.rejectNew])
     }
 
     @Test func `peers keep and upload the end of a log that a lying card has lost`() {
@@ -83,7 +83,7 @@ extension SeedTests {
             .sinkForgetsToAnswer, .clockDrift, .reload, .copyPerFilter, .sharedBroker, .sinkOrder, .sinkLimits, .stamps,
             .longAbsence,
         ])
-        expectPass(14_000_032, options)
+        expectPass(14_000_032, options, shaping: [.reload, .longAbsence])
     }
 
     @Test func `a surplus copy may leave just after a full peer has evicted its own`() {
