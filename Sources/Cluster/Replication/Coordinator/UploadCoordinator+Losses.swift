@@ -17,7 +17,8 @@ package struct LossCorrection: Hashable, Sendable {
 ///
 /// Invariant 4: for each sink, the site's count of lost readings equals those that neither the sink nor any remaining
 /// card has. That holds for unfiltered sinks, up to each log's last announced offset, once the live gateways have met
-/// and the dead are forgotten.
+/// and the dead are forgotten. After a restart the count can be too high, by the short ranges that did not fit the
+/// ``DeliveryRecord``: those that a peer holds cannot be summed up.
 ///
 /// The count is derived from what is known now, and not from events. So it falls again if a gateway returns with
 /// readings that seemed lost. Each reading is counted by one gateway, and the site's count is the sum:

@@ -154,18 +154,20 @@ package final class World {
         if let gateway { sayState(gateway) }
     }
 
-    /// Traces the state of a failing gateway: its ring, members and uploads, and the replication of all.
+    /// Traces the state of a failing gateway: its ring and members, and the uploads and replication of all.
     private func sayState(_ gateway: SimulatedGateway) {
         guard tracer != nil, let core = gateway.core else { return }
         traceLine("ring: \(core.ring.statistics)")
         traceLine("\(core.ring)".prefix(30000).description)
         guard let cluster = core.cluster else { return }
         for member in cluster.membership.members { traceLine("knows \(member.node) as \(member.state)") }
-        traceLine("uploads: \(cluster.coordinator)".replacing("LogAssignment(", with: "\nLogAssignment("))
-        for sink in core.sinks { traceLine("machine: \(sink.machine)".replacing("LogUpload(", with: "\nLogUpload(")) }
         for other in gateways {
             guard let core = other.core, let cluster = core.cluster else { continue }
             traceLine("gateway \(other.index) is \(cluster.setup.node), ring: \(core.ring.statistics)")
+            traceLine("uploads: \(cluster.coordinator)".replacing("LogAssignment(", with: "\nLogAssignment("))
+            for sink in core.sinks {
+                traceLine("machine: \(sink.machine)".replacing("LogUpload(", with: "\nLogUpload("))
+            }
             for sink in cluster.setup.sinks.indices {
                 for view in cluster.coordinator.overview(of: cluster.setup.sinks[sink], now: now(other)) {
                     traceLine(
