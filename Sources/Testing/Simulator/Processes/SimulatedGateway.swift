@@ -58,6 +58,10 @@ final class SimulatedProcess {
     var refusals = RefusalMemory()
     /// Readings that the full ring has rejected while it may have had no room for their count.
     var refusedWithoutRoom: [DeviceID: UInt64] = [:]
+    /// The segments of the disk at which a write or a sync has failed.
+    var failedSegments: Set<Int> = []
+    /// When a commit has last reached the disk.
+    var syncedAt: Int64?
     var hasExchangedUploads = false
     var core: GatewayCore
     /// `nil` unless the gateways read a common broker.
@@ -139,6 +143,10 @@ final class SimulatedGateway {
     var holdings: [LogID: OffsetRanges] = [:]
     /// The logs that the ring had written when the process started.
     var ownLogs: [LogID] = []
+    /// When the disk has last lost readings of each log by an eviction.
+    var evictedAt: [LogID: Int64] = [:]
+    /// The number of readings that have ever arrived on the disk from peers.
+    var arrivals: Int = 0
     var strings = StoredStrings()
     var troubles = Troubles()
     /// Oldest first.

@@ -2,6 +2,7 @@ import DiskSimulator
 import Environment
 import GatewayCore
 import GossipState
+import LogFormat
 import Membership
 import Model
 import Replication
@@ -189,26 +190,26 @@ extension World {
     /// For each of a peer's last receipts a gateway waits up to a minute for the proof, and then uploads again.
     private static let settling = 600 * SimulatedTime.second
 
-    /// Gossip can take a while to settle, so one minute of five must be quiet. Minutes in which readings are fetched or
-    /// merged do not count, for up to half an hour: a full ring fetches piece by piece what it had no room for, and
-    /// each commit writes only a portion of the merged blocks.
+    /// Gossip can take a while to settle, so one minute of five must be quiet. A full ring fetches piece by piece what
+    /// it had no room for, and each commit writes only a portion of the merged blocks. So for up to half an hour, a
+    /// minute does not count if a disk has got readings, or has written while it has not yet written its own size.
     private func checkTraffic() {
         var loud = 0
         var text = ""
+        let first = gateways.map(\.disk.counts.bytesWritten)
         for _ in 0..<30 where loud < 5 {
-            let before = movedReadings
+            let before = gateways.map { (arrivals: $0.arrivals, bytes: $0.disk.counts.bytesWritten) }
             guard let found = trafficAtRest() else { return }
             text = found
-            if movedReadings == before { loud += 1 }
+            let hasMovedReadings = gateways.contains { gateway in
+                let (arrivals, earlier) = before[gateway.index]
+                let bytes = gateway.disk.counts.bytesWritten
+                let mayMerge = earlier - first[gateway.index] < gateway.disk.size
+                return gateway.arrivals > arrivals || mayMerge && bytes - earlier >= ringOptions.geometry.blockBytes
+            }
+            if !hasMovedReadings { loud += 1 }
         }
         fail(.trafficRests, nil, text)
-    }
-
-    /// Readings that were fetched from peers or merged into dense blocks.
-    private var movedReadings: UInt64 {
-        gateways.compactMap { $0.process?.core }.reduce(0) { sum, core in
-            sum + (core.cluster?.replicator.counts.fetchedReadings ?? 0) + UInt64(core.ring.statistics.readingsMerged)
-        }
     }
 
     /// Measures traffic for a minute. Returns the excess; `nil` if there is none.

@@ -48,6 +48,7 @@ extension World {
                     guard book.state(offset) != nil else { continue }
                     book.readings[Int(offset)]?.disks |= gateway.bit
                     noteArrival(book, Int(offset), at: gateway)
+                    gateway.arrivals += 1
                     noted.insert(Offset(offset)..<Offset(offset + 1))
                 }
             }
@@ -80,11 +81,13 @@ extension World {
         if fate.sinks & requiredSinks == requiredSinks || fate.flags.contains(.poison) { return }
         let gaps = ring.copiedLog(book.log)?.lost ?? ring.gaps(of: book.log)
         if let gap = gaps.first(where: { $0.range.contains(Offset(offset)) }), gap.reason != .uploaded {
-            if gap.reason == .evicted { book.readings[Int(offset)]?.evictedFrom |= gateway.bit }
+            guard gap.reason == .evicted else { return }
+            book.readings[Int(offset)]?.evictedFrom |= gateway.bit
+            gateway.evictedAt[book.log] = time
             return
         }
-        let unheard = claimants(of: offset, in: book.log, at: gateway).count {
-            fate.evictedFrom & ~fate.disks & $0.bit != 0
+        let unheard = gateways.count {
+            fate.evictedFrom & ~fate.disks & $0.bit != 0 && mayNotKnow(gateway, ofEvictionAt: $0, in: book.log)
         }
         // A peer's full ring evicts in spite of its hold, and counts that. The news may still be under way.
         let others = (fate.disks & ~gateway.bit).nonzeroBitCount + unheard
@@ -94,12 +97,11 @@ extension World {
         fail(.noSilentEviction, gateway, "\(book.log)/\(offset) has left the ring, on \(others) other disks")
     }
 
-    /// The live peers that hold the reading according to their latest claims at this gateway.
-    private func claimants(of offset: UInt64, in log: LogID, at gateway: SimulatedGateway) -> [SimulatedGateway] {
-        guard let replicator = gateway.process?.core.cluster?.replicator,
-            let name = replicator.knownLogs.first(where: { $0.log == log })
-        else { return [] }
-        let nodes = replicator.holders(of: name, at: Offset(offset))
-        return gateways.filter { $0 !== gateway && $0.process?.core.cluster.map { nodes.contains($0.node) } ?? false }
+    /// Returns `true` if the peer's last eviction from the log is recent, or if faults may have held up the news.
+    private func mayNotKnow(_ gateway: SimulatedGateway, ofEvictionAt peer: SimulatedGateway, in log: LogID) -> Bool {
+        guard let evictedAt = peer.evictedAt[log] else { return false }
+        let both = gateway.bit | peer.bit
+        let newsTime = 10 * SimulatedTime.second
+        return time - evictedAt < newsTime || soundGateways(in: time - newsTime...time) & both != both
     }
 }

@@ -18,9 +18,9 @@ extension World {
         let device = message.device
         countFault(.rejectNew)
         guard let process = gateway.process else { return }
-        let ring = process.core.ring.statistics
-        // Failed writes can cost a full ring the segments for its counts, and it may drop nothing to get them back.
-        if ring.retiredSegments > 0, ring.freeSegments == 0 {
+        // Failed writes can cost a full ring both segments for its counts, and it may drop nothing to get them back.
+        // It then acknowledges without a commit.
+        if process.failedSegments.count >= 2, process.syncedAt != time {
             process.refusedWithoutRoom[device, default: 0] += UInt64(message.values.count)
         } else {
             gateway.refusedByDevice[device, default: 0] += UInt64(message.values.count)

@@ -285,7 +285,13 @@ extension World {
             }
             gateway.unsynced = []
         }
-        if case .failure = result { noteCardFailure(of: gateway) }
+        switch result {
+        case .success: gateway.process?.syncedAt = time
+        case .failure(let error):
+            noteCardFailure(of: gateway)
+            let segments = plan.writes.map { $0.position / ringOptions.geometry.segmentBytes }
+            if error.code == .failed { gateway.process?.failedSegments.formUnion(segments) }
+        }
         step(gateway, .written(plan.id, result))
     }
 
