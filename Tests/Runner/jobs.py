@@ -1,8 +1,8 @@
 """Finds the tests, and divides them into jobs. A job is one process.
 
-`portable` is the set of `make test`. `system` has the tests that need root, other programs or features of the kernel: the targets in
-`systemTests` of Package.swift, the folders `System` of other targets, and all scripts outside of `Portable`. It also has the folders `Optimized`, which
-are too slow in the quick build. `long` is for `make test-long`.
+`portable` is the set of `make test`. `system` has the tests that need root, other programs or features of the kernel: the targets in `systemTests` of
+Package.swift, the folders `System` of other targets, and all scripts outside of `Portable`. It also has the folders `Optimized`, which are too slow
+in the quick build. `long` is for `make test-long`.
 """
 
 import collections
