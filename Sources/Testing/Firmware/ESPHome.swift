@@ -30,7 +30,9 @@ package struct ESPHome: Firmware {
                 boot(now: now)
                 return []
             }
-            (isAsleep, phaseEnd, nextReport) = (true, now + sleep.asleep, nil)
+            isAsleep = true
+            phaseEnd = now + sleep.asleep
+            nextReport = nil
             return farewell
         }
         guard nextReport.expires(at: now) else { return [] }

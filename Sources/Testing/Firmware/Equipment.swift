@@ -30,7 +30,7 @@ package struct Equipment: Sendable {
 
     package var name: String
     package let product: Product
-    /// By the metrics that Covey gives them.
+    /// What it measures, by Covey's names of the metrics.
     package var values: [String: Measured] = [:]
     package var hasRelay: Bool = false
     /// The time between two reports; `nil` for that of the factory.

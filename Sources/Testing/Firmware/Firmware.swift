@@ -47,7 +47,7 @@ package protocol Firmware: Sendable {
     var isAsleep: Bool { get }
     /// `nil` without a relay. It is meaningless while the device has no power.
     var isOn: Bool? { get }
-    /// Its power has come.
+    /// Starts the device when it gets power.
     mutating func boot(now: UnixTime)
     /// Returns its last words before an orderly stop.
     var farewell: [Publication] { get }

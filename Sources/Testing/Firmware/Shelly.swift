@@ -10,7 +10,7 @@ package struct Shelly: Firmware {
 
     package init(_ equipment: Equipment) { self.equipment = equipment }
 
-    /// Its keep-alive has no setting.
+    /// A Shelly's keep-alive is fixed.
     package var client: ClientSettings {
         ClientSettings(
             will: Publication(equipment.name + "/online", "false", isRetained: true, qos: 1),

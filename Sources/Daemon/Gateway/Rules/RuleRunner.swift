@@ -55,7 +55,7 @@ actor RuleRunner {
     private var commandDuties: [String: DutyID] = [:]
     private var delegated: Set<String> = []
     private var setpoints: [String: String] = [:]
-    private var requests: SensorRequests = SensorRequests()
+    private var requests = SensorRequests()
     private var gaps: BrokerGaps = BrokerGaps()
     private var lastLookForSigns: Duration = .zero
     private let isInCrashLoop: Bool

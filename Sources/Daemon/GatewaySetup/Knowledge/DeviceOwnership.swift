@@ -14,17 +14,17 @@ package struct DeviceOwnership: Hashable, Sendable {
     package var local: Set<String> = []
     /// The devices of its board. They may fit one of those ids, too.
     package var board: Set<String> = []
-    /// Those that it had earlier, whose readings may still wait for an upload.
+    /// The board's former devices, whose readings may still wait for an upload.
     package var formerBoard: Set<String> = []
     /// The ids of the site's elements that were renamed or removed. Their readings stay the site's.
     package var formerSite: Set<String> = []
     /// The names that its site has had. Each of its logs records one of them.
     package var siteNames: Set<String> = []
-    /// Those of its `covey.toml`, which the site's alarms may name, and the ones for an alarm that names none.
+    /// The notifiers of its `covey.toml`, which the site's alarms may name, and those for an alarm that names none.
     package var notifiers: Set<String> = []
     package var defaultNotifiers: Set<String> = []
     /// What the brokers of its peers must refuse to sensors.
-    package var limits: SensorLimits = SensorLimits()
+    package var limits = SensorLimits()
 
     package init() {}
 

@@ -121,7 +121,8 @@ package final class SiteNames: Sendable {
     /// - Parameter owner: The gateway that has stored the readings; `nil` for this one. The devices of one that takes
     ///   no part in the site are all its own. For one whose name is forgotten, this gateway's configuration decides.
     package func isOfSite(_ device: DeviceID, storedBy owner: String? = nil) -> Bool {
-        let element = owner ?? gateway == gateway ? directory.element(of: device) : nil
+        let isOwn = owner == nil || owner == gateway
+        let element = isOwn ? directory.element(of: device) : nil
         return state.withLock { state in
             guard let known = state.gateways[owner?.isEmpty == false ? owner ?? gateway : gateway] else { return false }
             guard let element else { return known.isOfSite(device.rawValue) }

@@ -8,9 +8,9 @@ package struct Case: Sendable {
     enum Trouble: Sendable {
         /// Of `site`, `boards`, `first board` or a device.
         case powerCut(String)
-        /// Of a device, of the `wifi`, or a ``Site/Outage``.
+        /// The name is that of a device, `wifi`, or a ``Site/Outage``.
         case disconnection(String)
-        /// Of `gateways`, or of a bridge.
+        /// The name is `gateways`, or that of a bridge.
         case stop(String)
         case killedGateways
         case readOnlyCards

@@ -47,7 +47,7 @@ final class BrokerLink {
     private var unacknowledged: [UInt16] = []
     private var takeovers: [(id: BatchID, messages: [SharedMessage])] = []
     private var isTakingOver: Bool = false
-    private let wakeup: Wakeup = Wakeup()
+    private let wakeup = Wakeup()
 
     init(_ broker: BrokerConfiguration, of gateway: Gateway) {
         (name, self.gateway) = (broker.name, gateway)

@@ -18,7 +18,7 @@ struct Peers {
     /// The gateways whose boards have the virtual IP.
     var holders: [String] = []
     var receivedPackets: UInt64 = 0
-    let wakeup: Wakeup = Wakeup()
+    let wakeup = Wakeup()
 
     init(_ name: String, isAlone: Bool, now: Duration, random: inout SeededRandom) {
         duties = DutyMachine(name: name, run: random.next(), isAlone: isAlone, now: now)

@@ -14,16 +14,16 @@ import TOMLConfiguration
 /// What the daemon's `RuleRunner` keeps.
 struct RuleShell {
     var engine: RuleEngine
-    var rules: RuleSet = RuleSet()
-    /// That of the names when the engine got its rules; `nil` if anything else has changed since.
+    var rules = RuleSet()
+    /// The revision of the names when the engine got its rules; `nil` if anything else has changed since.
     var definedRevision: Int?
-    var gaps: BrokerGaps = BrokerGaps()
-    var requests: SensorRequests = SensorRequests()
+    var gaps = BrokerGaps()
+    var requests = SensorRequests()
     var answers: [UInt64: (OrderRefusal?) -> Void] = [:]
     var lastTicket: UInt64 = 0
     var polledAt: Duration = .zero
     var lookedForSignsAt: Duration = .zero
-    let wakeup: Wakeup = Wakeup()
+    let wakeup = Wakeup()
 
     init(engine: RuleEngine) { self.engine = engine }
 }

@@ -20,7 +20,7 @@ final class Gateway: GatewayKnowledge {
 
     unowned let board: Board
     unowned let site: Site
-    let directory: DeviceTable = DeviceTable()
+    let directory = DeviceTable()
     let names: SiteNames
     let roster: DeviceRegistry
     let node: NodeID
@@ -36,14 +36,14 @@ final class Gateway: GatewayKnowledge {
     var links: [BrokerLink] = []
     var peers: Peers
     var rules: RuleShell
-    var relays: RelayShell = RelayShell()
-    var notifiers: NotifierShell = NotifierShell()
+    var relays = RelayShell()
+    var notifiers = NotifierShell()
     private var isRunning: Bool = true
     private var firstDirectives: [GatewayDirective]
     private var commits: [Ticket: () -> Void] = [:]
     private var lastTicket: UInt64 = 0
-    private var blocks: BlockCache = BlockCache(bytes: BlockCache.standardBytes)
-    private let coreWakeup: Wakeup = Wakeup()
+    private var blocks = BlockCache(bytes: BlockCache.standardBytes)
+    private let coreWakeup = Wakeup()
     private var seconds: Int = 0
 
     init(on board: Board, in site: Site) {

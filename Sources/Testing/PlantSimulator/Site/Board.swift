@@ -8,15 +8,15 @@ import Synchronization
 
 /// What outlasts the process of a gateway.
 struct Card {
-    var ring: SimulatedDisk = SimulatedDisk(size: 4 << 20)
+    var ring = SimulatedDisk(size: 4 << 20)
     var isReadOnly: Bool = false
     var rules: [UInt8]?
     var ends: [ValueEnd] = []
     /// The id of the element of each device that was found.
     var devices: [DeviceID: String] = [:]
-    var declarations: Declarations = Declarations()
+    var declarations = Declarations()
     var ownerships: [String: DeviceOwnership] = [:]
-    let retainedValues: RetainedValues = RetainedValues()
+    let retainedValues = RetainedValues()
 }
 
 /// A machine with its card, its broker and perhaps a gateway.
@@ -26,7 +26,7 @@ final class Board {
 
     let index: Int
     let broker: Broker
-    var card: Card = Card()
+    var card = Card()
     private(set) var gateway: Gateway?
     private(set) var hasPower: Bool = false
     /// `true` once it has failed for good.

@@ -26,7 +26,9 @@ final class Connection: DeviceConnection {
     ) {
         guard let broker = route() else { return nil }
         (self.client, self.keepAlive, self.will, self.broker) = (client, keepAlive, will, broker)
-        (self.timeline, self.route, self.receive) = (timeline, route, receive)
+        self.timeline = timeline
+        self.route = route
+        self.receive = receive
         workedAt = timeline.now
         hasSession = broker.accept(self, isPersistent: isPersistent)
     }

@@ -13,7 +13,7 @@ final class Site: BoardNetwork {
     static let address: String = "10.0.0.50"
 
     let timeline: Timeline
-    let probes: ProbeRecords = ProbeRecords()
+    let probes = ProbeRecords()
     let bug: MessageBug?
     private(set) var boards: [Board] = []
     /// A broker on another machine, with mosquitto's default settings.
@@ -40,7 +40,9 @@ final class Site: BoardNetwork {
     init(_ story: Case, boards count: Int, bug: MessageBug? = nil, tracer: ((String) -> Void)? = nil) {
         timeline = Timeline(startingAt: .zero - Self.setUpTime, seed: story.name.stableHash)
         keepalived = SimulatedAddress(boards: count)
-        (configurationText, self.bug, self.tracer) = (story.configuration, bug, tracer)
+        configurationText = story.configuration
+        self.bug = bug
+        self.tracer = tracer
         boards = (0..<count).map { Board($0, in: self) }
         for board in boards { board.powerOn(bootTime: .milliseconds(300 * board.index)) }
         if story.hasRemoteBroker {
